@@ -5,7 +5,7 @@ process.env.BROKERKIT_UI = 'off'
 
 /** Tests are ES modules in TypeScript; types are stripped, never checked, here (`npm run check` does that). */
 export default {
-  testEnvironment: 'node',
+  testEnvironment: '<rootDir>/tests/runner/environment.ts',
   // Machines are slow at times, and a test that hangs is rare: what fails by luck costs more than waiting for it.
   testTimeout: 60_000,
   cacheDirectory: '<rootDir>/node_modules/.cache/jest',

@@ -2,7 +2,16 @@
  * The steps of a release. Everything after the tests happens in a temporary worktree, and the branch gets the commit last. So a
  * failed or killed run leaves nothing to undo.
  */
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
@@ -16,6 +25,8 @@ import { sbomOf } from './sbom.ts'
 import { checkNextVersion, notesOf, setVersion } from './versioning.ts'
 
 const TEST_MINUTES = 600
+/** .ci/run writes this file. */
+const FLAKY = '.test-tools/flaky.txt'
 /** These read the version, the changelog or the samples of each release. */
 const SUITES_AFTERWARDS = ['tests/promises', 'tests/release/versioning', 'tests/docs.test.ts']
 /** Later tests run a release and the examples of its manual. They need none of these. */
@@ -33,6 +44,7 @@ export async function makeRelease(root: string, version: string): Promise<MadeRe
   const head = await cleanHead(root)
   if ((await git(root, 'tag', '--list', tag)) === '') {
     checkNextVersion(root, version)
+    refuseFlakySuites(root)
     // Fails if git does not know the user's name. That should not wait until after the tests.
     await git(root, 'var', 'GIT_COMMITTER_IDENT')
     await step('check types, lint and format', () => npmRun(root, 'check'))
@@ -52,6 +64,14 @@ export async function makeRelease(root: string, version: string): Promise<MadeRe
   }
   await git(root, 'merge', '--ff-only', tag)
   return { version, tag, folder, files: readdirSync(folder).toSorted() }
+}
+
+function refuseFlakySuites(root: string): void {
+  if (!existsSync(path.join(root, FLAKY))) return
+  throw new Error(
+    `On this machine, CI has seen suites fail and then pass:\n\n${readFileSync(path.join(root, FLAKY), 'utf8')}` +
+      `Find the cause of each. Then type: mv ${FLAKY} ${FLAKY}.explained`,
+  )
 }
 
 async function commitRelease(tree: string, version: string): Promise<void> {

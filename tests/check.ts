@@ -1,8 +1,10 @@
-/** `npm run check`: types, lint, format, generated files, docs, and who imports whom. It runs every step, and prints the steps that fail. */
+/** `npm run check`: types, lint, format, generated files, docs, who imports whom, and the lanes' budgets. It runs every step, and prints the steps that fail. */
 import path from 'node:path'
 
 import { Command } from 'commander'
 import { execa } from 'execa'
+
+import { budgetProblems } from './runner/lanes.ts'
 
 const STEPS = [
   ['tsc'],
@@ -20,7 +22,9 @@ const STEPS = [
 ] as const
 
 new Command('npm run check')
-  .description('Checks types, lint, format, generated files, layers and docs.')
+  .description(
+    'Checks types, lint, format, generated files, layers, docs, and the budgets of the test lanes.',
+  )
   .parse()
 
 const run = execa({
@@ -34,3 +38,8 @@ for (const [program, ...args] of STEPS) {
   console.log(failed ? `FAILED  ${command}\n${all || shortMessage}` : `ok      ${command}`)
   if (failed) process.exitCode = 1
 }
+const problems = budgetProblems()
+console.log(
+  [`${problems.length > 0 ? 'FAILED' : 'ok    '}  the budgets of the lanes`, ...problems].join('\n'),
+)
+if (problems.length > 0) process.exitCode = 1

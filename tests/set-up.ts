@@ -6,9 +6,9 @@ import process from 'node:process'
 
 import { Command } from 'commander'
 
-import { allSuites, chooseSuites } from './runner/choose.ts'
+import { chooseSuites } from './runner/choose.ts'
 import { prerequisitesOf } from './runner/needs.ts'
-import { shortName } from './runner/results.ts'
+import { allSuites, shortName } from './runner/sources.ts'
 import { readWords } from './runner/words.ts'
 import { prepareApt } from './setup/apt.ts'
 
@@ -17,6 +17,7 @@ new Command('npm run test:setup --')
   .argument('[paths...]', 'only for the suites with this text in their paths')
   .option('--lane <lanes>', 'only for these lanes, as in npm test')
   .option('--shard <I/N>', 'only for this part of the suites, as in npm test')
+  .option('--ci [commit]', 'only for the suites that CI chooses, as in npm test')
   .parse()
 const words = readWords(['--all', ...process.argv.slice(2)])
 const { patterns } = words
@@ -29,7 +30,7 @@ if (named.length === 0) {
 }
 
 await prepareApt(console.log)
-for (const prerequisite of await prerequisitesOf(await chooseSuites(named, words))) {
+for (const prerequisite of await prerequisitesOf(chooseSuites(named, words))) {
   const say = (line: string): void => console.log(`${prerequisite.name}: ${line}`)
   const found = await prerequisite.ensure(say)
   say(found.available ? 'ready' : `MISSING: ${found.missing}`)

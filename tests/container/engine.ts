@@ -8,6 +8,7 @@ import { DEFAULT_ETCD } from '../../provision/release/sources.ts'
 import type { Podman } from '../setup/podman.ts'
 import { waitUntil } from '../support/wait-until.ts'
 
+// The image is made of the package and of 'container/'.
 const CHECKOUT = path.resolve(import.meta.dirname, '../..')
 /** The names in container/Dockerfile. */
 const [DEBIAN, NODE] = ['docker.io/library/debian:13-slim', 'docker.io/library/node:24-trixie-slim']

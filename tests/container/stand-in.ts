@@ -14,6 +14,7 @@ import { waitUntil } from '../support/wait-until.ts'
 
 type Variables = Readonly<Record<string, string>>
 
+// The image is made of the package and of 'container/'.
 const CHECKOUT = path.resolve(import.meta.dirname, '../..')
 const START_TIMEOUT_MS = 120_000
 /** The ports that the tests' variables name. */

@@ -2,33 +2,22 @@
  * `npm run release` with real git, npm and jest, in a project of four tiny suites. Its scripts for checks, samples and tarballs are
  * small stand-ins: tests/promises and tests/install test the real ones. The tests build on each other.
  */
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { jest } from '@jest/globals'
 import { execa } from 'execa'
 
-import { BUILT_IN_NOTICES } from '../../provision/release/notices.ts'
-import { importsOf, reachable } from '../runner/sources.ts'
+import { commitIn, createProject, suite } from '../support/small-project.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 
-const ROOT = path.resolve(import.meta.dirname, '../..')
 const newPath = tempFolder()
 let project: string
 jest.setTimeout(240_000)
 
 const read = (file: string): string => readFileSync(path.join(project, file), 'utf8')
 const git = async (...args: string[]): Promise<string> => (await execa('git', args, { cwd: project })).stdout
-const suite = (body: string): string => `test('it', async () => { ${body} })\n`
-
-async function commit(files: Readonly<Record<string, string>>): Promise<void> {
-  for (const [file, text] of Object.entries(files)) {
-    mkdirSync(path.dirname(path.join(project, file)), { recursive: true })
-    writeFileSync(path.join(project, file), text)
-  }
-  await git('add', '--all')
-  await git('commit', '--message', 'Change')
-}
+const commit = (files: Readonly<Record<string, string>>): Promise<void> => commitIn(project, files)
 
 /** `ran` has the suites before the version was set. */
 async function release(version = '0.5.0'): Promise<{ ok: boolean; error?: string; ran: string[] }> {
@@ -47,14 +36,7 @@ async function release(version = '0.5.0'): Promise<{ ok: boolean; error?: string
 
 beforeAll(async () => {
   project = newPath('project')
-  const programs = reachable([`${ROOT}/release/main.ts`, `${ROOT}/tests/run.ts`], importsOf)
-  const others = ['tests/runner', 'jest.config.js', '.gitignore', ...Object.values(BUILT_IN_NOTICES)]
-  for (const name of [...[...programs].map((file) => path.relative(ROOT, file)), ...others])
-    cpSync(path.join(ROOT, name), path.join(project, name), { recursive: true })
-  symlinkSync(path.join(ROOT, 'node_modules'), path.join(project, 'node_modules'))
-  await git('init')
-  await git('config', 'user.name', 'test')
-  await git('config', 'user.email', 'test@example.com')
+  await createProject(project)
   const scripts = {
     check: 'true',
     'test:setup': 'true',
@@ -66,6 +48,7 @@ beforeAll(async () => {
     'package.json': JSON.stringify({ ...own, type: 'module', files: ['broker'], scripts }),
     'package-lock.json': JSON.stringify({ ...own, packages: { '': own } }),
     'CHANGELOG.md': '# Changelog\n\n## Unreleased\n\n- A fix.\n\n## 0.4.0 (2026-12-31)\n',
+    'tests/runner/costs.tsv': 'tests/chaos/chaos.test.ts\t999\t999\n',
     'broker/sum.ts': 'export const sum = 1\n',
     'tests/chaos/chaos.test.ts': suite("expect((await import('../../broker/sum.ts')).sum).toBe(2)"),
     'tests/sum.test.ts': suite("expect((await import('../broker/sum.ts')).sum).toBeGreaterThan(0)"),
@@ -88,6 +71,14 @@ test('refuses uncommitted changes', async () => {
   writeFileSync(path.join(project, 'new.ts'), '')
   expect((await release()).error).toMatch(/Commit or stash.*\n.*new\.ts/)
   rmSync(path.join(project, 'new.ts'))
+})
+
+test('refuses to start while CI has listed a flaky suite', async () => {
+  mkdirSync(path.join(project, '.test-tools'))
+  writeFileSync(path.join(project, '.test-tools/flaky.txt'), 'tests/sum.test.ts: it\n')
+  const { error, ran } = await release()
+  expect([error, ran]).toEqual([expect.stringContaining('tests/sum.test.ts: it'), []])
+  await execa('sh', ['-c', /type: (.*)/.exec(error!)![1]!], { cwd: project })
 })
 
 test('a failed suite of the slow lane stops the release', async () => {

@@ -1,39 +1,57 @@
 /** Chooses the suites that the words of `npm test` or `npm run test:setup` mean. */
-import { globSync } from 'node:fs'
-import path from 'node:path'
+import { hash } from 'node:crypto'
 
-import { changedFiles, concernedBy } from './concerned.ts'
+import { changedFiles, concernedBy, git } from './concerned.ts'
+import { costOf, cpuOf } from './costs.ts'
 import { unproven } from './history.ts'
-import { laneOf, LANES } from './lanes.ts'
+import { isRequired, laneOf } from './lanes.ts'
+import { shortName } from './sources.ts'
 import type { Words } from './words.ts'
 
-const TESTS = path.resolve(import.meta.dirname, '..')
-
-export function allSuites(): string[] {
-  return globSync('**/*.test.ts', { cwd: TESTS }).map((name) => path.join(TESTS, name))
-}
+/** The CPU seconds that 30 minutes leave after `npm ci`, `npm run check` and `npm test`. */
+export const CI_BUDGET = 2200
 
 /** Returns the suites in the order in which they will run. `named` are the suites whose paths match the patterns. */
-export async function chooseSuites(
+export function chooseSuites(
   named: readonly string[],
-  { changedSince, lanes, shard, resumes }: Words,
-): Promise<string[]> {
-  // The lanes with long suites come first, so that no long suite runs alone at the end. Each shard gets its part of each lane.
-  const byLane = Object.groupBy(named.toSorted(), laneOf)
-  const chosen = LANES.toReversed()
-    .flatMap((lane) => (lanes?.includes(lane) === false ? [] : (byLane[lane] ?? [])))
+  { changedSince, ciSince, lanes, shard, resumes }: Words,
+): string[] {
+  // Long suites come first, so that none of them runs alone at the end, and each shard gets its part of them.
+  const chosen = named
+    .filter((suite) => lanes?.includes(laneOf(suite)) !== false)
+    .toSorted((a, b) => costOf(b).seconds - costOf(a).seconds || (a < b ? -1 : 1))
     .filter((_, index) => shard === undefined || index % shard.count === shard.number - 1)
-  if (resumes) {
-    const left = await unproven([...new Set([...chosen, ...allSuites()])])
-    return left.filter((suite) => chosen.includes(suite))
+  if (resumes) return unproven(chosen)
+  const since = ciSince ?? changedSince
+  if (since === undefined) return chosen
+  const distances = concernedBy(changedFiles(since), chosen)
+  const nearest = [...distances.keys()].toSorted(
+    (a, b) => distances.get(a)! - distances.get(b)! || costOf(a).cpu - costOf(b).cpu,
+  )
+  if (ciSince === undefined) return nearest
+  const taken = fillBudget(
+    chosen,
+    nearest.filter((suite) => distances.get(suite)! < Infinity),
+    git('rev-parse', 'HEAD'),
+  )
+  return chosen.filter((suite) => taken.has(suite))
+}
+
+/** Takes the required suites. The nearest get up to two thirds of the rest, and each commit draws its own share of the others. */
+export function fillBudget(
+  suites: readonly string[],
+  nearest: readonly string[],
+  commit: string,
+): Set<string> {
+  const taken = new Set(suites.filter(isRequired))
+  const fill = (candidates: readonly string[], budget: number): void => {
+    for (const suite of candidates) if (cpuOf([...taken, suite]) <= budget) taken.add(suite)
   }
-  // Without git, no suites are preferred. But a commit that was given as an option must exist.
-  const changed = await (changedSince === undefined
-    ? changedFiles('HEAD').catch(() => [])
-    : changedFiles(changedSince))
-  const concerned = concernedBy(changed, named)
-  const distanceOf = (suite: string): number => concerned.get(suite) ?? Infinity
-  return chosen
-    .filter((suite) => changedSince === undefined || concerned.has(suite))
-    .toSorted((a, b) => distanceOf(a) - distanceOf(b) || 0)
+  const rank = (suite: string): string => hash('sha1', commit + shortName(suite))
+  fill(nearest, CI_BUDGET - (CI_BUDGET - cpuOf([...taken])) / 3)
+  fill(
+    suites.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1)),
+    CI_BUDGET,
+  )
+  return taken
 }

@@ -1,77 +1,71 @@
-/**
- * Finds the suites that a change may affect. A release relies on this to skip suites, so in doubt a suite is affected.
- *
- *   changed file            affected suites
- *   a test or its helper    those that import it or name its path, directly or through other files; a file of the tests that
- *                           computes the names of others counts as naming all helpers in and below its folder
- *   a file in bench/        if a test uses the file, it counts as a helper; otherwise as a source
- *   a source                the same, and each suite that starts programs or reads the checkout
- *   a Markdown page         those that read pages
- *   any other file          all
- */
+/** Finds the suites that a change may affect (docs/releasing.md). A release relies on this to skip suites, so in doubt a suite is affected. */
 import path from 'node:path'
-import { execa } from 'execa'
+import { execaSync } from 'execa'
 
-import { reachable, sourcesOf, textOf } from './sources.ts'
+import { reachable, ROOT, shortName, textOf, usedBy } from './sources.ts'
 
-const ROOT = path.resolve(import.meta.dirname, '../..')
-const TESTS = path.join(ROOT, 'tests/')
-const BENCH = path.join(ROOT, 'bench/')
-/** With these, a file can use sources that it does not name. */
-const USES_CHECKOUT = /import\.meta\.(dirname|url)|'(node:child_process|execa|zx)'|import\(`/
-const COMPUTES_NAMES = /\}\.ts`/
+const AFFECTS_ALL =
+  /^[^/]+(?<!\.md)$|tsconfig\.json$|^tests\/runner\/(environment|pool|reporter|strip-types)\.ts$/
+/** No installed program uses these folders. A test that starts their programs must name them, if need be in a `//` comment. */
+const NOT_INSTALLED = /^(\.\w+|bench|container|docs|release|stacks|tests)\//
+/** Matches `import.meta.dirname` alone or with '../..' or a computed name. A test may use anything in that folder. */
+const OPEN_FOLDER = /import\.meta\.dirname(?:, '([./]+)['{*]|(?!,\s*['`][\w.]|\}\/[\w.]))/g
 /** The changelog in a list of files to copy does not count. Otherwise each new entry would repeat all suites with hosts. */
-const READS_PAGES = /(?<!^ {2}'CHANGELOG)\.md['`]/m
+const READ_PAGE = /(?<!^ {2}')\b[\w-]+\.md(?=['`])|(?<any>[*}'"]\.md['`]|_PAGE\))/gm
+/** These suites emulate a machine for a long time, to test its kernel with our units and disks. Other suites prove the remaining sources. */
+const ON_OWN_KERNEL = /platforms\/(cgroup-v2|dm-crypt)\./
+const FAR_FROM_KERNEL = /^(cli|client|connect|console|diagnosis|lib|mirror|schemas|streams|testing)\//
 
 /** Returns the files that differ from the commit, and new files, relative to the folder of the project. */
-export async function changedFiles(since: string): Promise<string[]> {
-  const git = async (...args: readonly string[]): Promise<string[]> => {
-    const { failed, stdout, stderr } = await execa('git', args, { cwd: ROOT, reject: false })
-    if (failed)
-      throw new Error(`git cannot say what has changed since ${since}: ${stderr ?? 'is it installed?'}`)
-    return stdout.split('\n').filter((line) => line !== '')
-  }
-  const [tracked, untracked] = await Promise.all([
-    git('diff', '--name-only', '--no-renames', '--relative', since, '--'),
-    git('ls-files', '--others', '--exclude-standard'),
-  ])
-  return [...tracked, ...untracked]
+export function changedFiles(since: string): string[] {
+  const tracked = git('diff', '--name-only', '-z', '--no-renames', '--relative', since, '--')
+  return (tracked + git('ls-files', '-z', '--others', '--exclude-standard')).split('\0').slice(0, -1)
+}
+
+export function git(...args: readonly string[]): string {
+  return execaSync('git', args, { cwd: ROOT, env: { GIT_OPTIONAL_LOCKS: '0' } }).stdout
 }
 
 /** Returns each suite that a change of these files may affect, with the number of imports between them, or Infinity. */
-export function concernedBy(
-  changed: readonly string[],
-  suites: readonly string[],
-): ReadonlyMap<string, number> {
-  const known = [...reachable(suites, sourcesOf)]
+export function concernedBy(changed: readonly string[], suites: readonly string[]): Map<string, number> {
+  const { vm = [], others = [] } = Object.groupBy(suites, (one) =>
+    ON_OWN_KERNEL.test(one) ? 'vm' : 'others',
+  )
+  const nearKernel = changed.filter((name) => !FAR_FROM_KERNEL.test(name))
+  return new Map([...reachedBy(changed, others), ...reachedBy(nearKernel, vm)])
+}
+
+function reachedBy(changed: readonly string[], suites: readonly string[]): Map<string, number> {
+  const known = [...reachable(suites, usedBy)]
   const users = new Map(known.map((file) => [file, [] as string[]]))
-  for (const file of known) for (const source of sourcesOf(file)) users.get(source)!.push(file)
+  for (const file of known) for (const used of usedBy(file)) users.get(used)!.push(file)
   const usersOf = (file: string): readonly string[] => users.get(file) ?? []
 
-  const files = changed.map((file) => path.join(ROOT, file))
-  const distances = new Map(files.map((file) => [file, 0]))
+  const distances = new Map(changed.flatMap(withFolders).map((name) => [path.join(ROOT, name), 0]))
   for (const [file, distance] of distances)
     for (const user of usersOf(file)) if (!distances.has(user)) distances.set(user, distance + 1)
 
-  const kinds = new Set(files.map((file) => kindOf(file, users.has(file))))
-  const helpers = files.filter((file) => file.startsWith(TESTS) && !file.endsWith('.test.ts'))
-  const mayUseChange = (file: string): boolean =>
-    kinds.has('unknown') ||
-    (helpers.some((helper) => helper.startsWith(`${path.dirname(file)}/`)) &&
-      COMPUTES_NAMES.test(textOf(file))) ||
-    (kinds.has('source') && USES_CHECKOUT.test(textOf(file))) ||
-    (kinds.has('page') && file.startsWith(TESTS) && READS_PAGES.test(textOf(file)))
-  const unnamed = reachable(known.filter(mayUseChange), usersOf)
-  return new Map(
-    suites
-      .filter((suite) => distances.has(suite) || unnamed.has(suite))
-      .map((suite) => [suite, distances.get(suite) ?? Infinity]),
+  const tests = known.filter((file) => /^(tests|bench)\//.test(shortName(file)))
+  const unnamed = reachable(
+    tests.filter((file) => mayUse(file, changed)),
+    usersOf,
   )
+  const affected = suites.filter((suite) => distances.has(suite) || unnamed.has(suite))
+  return new Map(affected.map((suite) => [suite, distances.get(suite) ?? Infinity]))
 }
 
-function kindOf(file: string, isNamed: boolean): 'test' | 'source' | 'page' | 'unknown' {
-  if (file.endsWith('.md')) return 'page'
-  if (file.startsWith(BENCH) && isNamed) return 'test'
-  if (!file.startsWith(TESTS)) return file.endsWith('.ts') ? 'source' : 'unknown'
-  return isNamed || file.endsWith('.test.ts') ? 'test' : 'unknown'
+function withFolders(name: string): string[] {
+  return /^\.$|\.(md|test\.ts)$/.test(name) ? [name] : [name, ...withFolders(path.dirname(name))]
+}
+
+/** Whether a file of the tests may use one of the changed files without naming its path. */
+function mayUse(file: string, changed: readonly string[]): boolean {
+  const text = textOf(file)
+  const folders = [...text.matchAll(OPEN_FOLDER)].map(([, up = '']) => shortName(path.join(file, '..', up)))
+  const pages = [...text.matchAll(READ_PAGE)]
+  return changed.some((name) => {
+    if (AFFECTS_ALL.test(name)) return true
+    if (name.endsWith('.md')) return pages.some(([page, any]) => any !== undefined || name.endsWith(page))
+    return folders.some((one) => (one === '' ? !NOT_INSTALLED.test(name) : withFolders(name).includes(one)))
+  })
 }

@@ -1,63 +1,48 @@
 /**
  * The history of `npm test -- --resume`: a line for each finished suite, with the commit on which it ran. A suite need not run again
- * if it last passed, and no later change affects it. The default export is the reporter of jest that writes the lines.
+ * if it last passed, and no later change affects it.
  */
-import { execFileSync } from 'node:child_process'
-import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync } from 'node:fs'
 import path from 'node:path'
-import type { Test, TestEvents } from 'jest-runner'
 
-import { changedFiles, concernedBy } from './concerned.ts'
-import { shortName } from './results.ts'
+import { changedFiles, concernedBy, git } from './concerned.ts'
+import type { Result } from './reporter.ts'
+import { ROOT, shortName, textOf } from './sources.ts'
 
-const ROOT = path.resolve(import.meta.dirname, '../..')
 const FILE = path.join(ROOT, '.release/suites.tsv')
 /** A killed run may have left half a line. */
-const LINE = /^(?<suite>\S+)\t(?<outcome>passed|failed)\t(?<commit>[0-9a-f]{40,})\t\d+ s$/gm
+const LINE = /^(?<suite>\S+)\t(?<outcome>passed|failed)\t(?<commit>[0-9a-f]{40,})\t\d+ s/gm
 
-/** Returns the suites that must still run, with earlier failures first. `suites` should be all, so that each helper is known. */
-export async function unproven(suites: readonly string[]): Promise<string[]> {
-  const lines = (existsSync(FILE) ? readFileSync(FILE, 'utf8') : '').matchAll(LINE)
+/** Returns the suites that must still run, with earlier failures first. */
+export function unproven(suites: readonly string[]): string[] {
+  const lines = textOf(FILE).matchAll(LINE)
   const last = new Map([...lines].map(({ groups }) => [path.join(ROOT, groups!['suite']!), groups!]))
-  const { passed = [], failed = [] } = Object.groupBy(
-    suites,
-    (suite) => last.get(suite)?.['outcome'] ?? 'new',
-  )
+  const { passed = [], failed = [] } = Object.groupBy(suites, (one) => last.get(one)?.['outcome'] ?? 'new')
   const left = new Set([...failed, ...suites])
   for (const [commit, some] of Map.groupBy(passed, (suite) => last.get(suite)!['commit']!)) {
     // After a rebase, git may no longer have the commit.
-    const changed = await changedFiles(commit).catch(() => undefined)
-    if (changed === undefined) continue
-    const affected = concernedBy(changed, suites)
+    if (git('rev-list', '-1', '--ignore-missing', commit) === '') continue
+    const affected = concernedBy(changedFiles(commit), some)
     for (const suite of some) if (!affected.has(suite)) left.delete(suite)
   }
   return [...left]
 }
 
-/** Undefined if the checkout has uncommitted changes. */
-export function cleanCommit(): string | undefined {
-  const git = (...args: string[]): string => execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).trim()
-  return git('--no-optional-locks', 'status', '--porcelain') === '' ? git('rev-parse', 'HEAD') : undefined
-}
-
-export default class History {
-  readonly #commitAtStart = new Map<string, string | undefined>()
-
-  onTestFileStart({ path: suite }: Test): void {
-    this.#commitAtStart.set(suite, cleanCommit())
+/** Returns the function that adds a result of the present commit. */
+export function openHistory(): (result: Result) => void {
+  const commit = git('rev-parse', 'HEAD')
+  let isEdited = changedFiles(commit).length > 0
+  if (isEdited)
+    throw new Error('--resume records on which commit a suite passed. Commit or stash your changes first.')
+  mkdirSync(path.dirname(FILE), { recursive: true })
+  return ({ suite, failures, skipped, cpu, seconds }) => {
+    // Once somebody has edited the checkout, results belong to no commit.
+    isEdited ||= changedFiles(commit).length > 0
+    const outcome = failures.length + skipped.length === 0 ? 'passed' : 'failed'
+    if (!isEdited)
+      appendFileSync(
+        FILE,
+        `${shortName(suite)}\t${outcome}\t${commit}\t${Math.round(seconds)} s\t${Math.round(cpu)} CPU s\n`,
+      )
   }
-
-  onTestFileResult({ path: suite }: Test, result: TestEvents['test-file-success'][1]): void {
-    const commit = this.#commitAtStart.get(suite)
-    // If somebody has edited the checkout meanwhile, the result belongs to no commit.
-    if (commit === undefined || commit !== cleanCommit()) return
-    const { numFailingTests, numPendingTests, numTodoTests, testExecError, perfStats } = result
-    const hasPassed = numFailingTests + numPendingTests + numTodoTests === 0 && testExecError === undefined
-    const seconds = Math.round((perfStats.end - perfStats.start) / 1000)
-    mkdirSync(path.dirname(FILE), { recursive: true })
-    appendFileSync(FILE, `${shortName(suite)}\t${hasPassed ? 'passed' : 'failed'}\t${commit}\t${seconds} s\n`)
-  }
-
-  /** jest requires this method. Failures are in the results. */
-  getLastError(): void {}
 }

@@ -1,89 +1,63 @@
-/** Each suite belongs to one lane (docs/testing.md). Its path and its imports decide which, so a commit always runs the same tests. */
-import path from 'node:path'
-
+/** Each suite belongs to one lane (docs/testing.md). Its imports and its recorded cost decide which. */
+import { costOf, COSTS, cpuOf } from './costs.ts'
 import { needsHosts, needsSetup } from './needs.ts'
+import { allSuites, shortName } from './sources.ts'
 
 export const LANES = ['quick', 'heavy', 'install', 'real', 'hosts', 'slow'] as const
 export type Lane = (typeof LANES)[number]
 
-const TESTS = path.resolve(import.meta.dirname, '..')
-
-/** Paths below tests/, without `.test.ts`. `.ci/run` has no time for these suites. A release requires them. */
-export const SLOW = [
-  'broker/{storage/full-disk,worst-clients}',
-  'browser/{mirror,secure}',
-  'chaos/chaos',
-  'client/consumer/former-shapes',
-  'cluster/full-state',
-  'compat/{engines,kafka-directories,kafka-python,kafka-streams,mixed-groups}',
-  'compat/{schemas,snippets,tiered-storage,verifiable-tools}',
-  'compat/applications/journey',
-  'compat/mirror/*',
-  'connect/connectors/{aborted,s3-and-http-under-fire}',
-  'connect/connectors/jdbc/{crashes,mariadb,mysql}',
-  'connect/connectors/postgres/{newest,take-over,upgrade}',
-  'connect/{copy/newest,kafkas-worker,public-files/delivery}',
-  'console/{,changes/,picture/}apache-kafka',
-  'console/{changes,messages}/browser',
-  'container/compose',
-  'hosts/!(three-hosts)',
-  'hosts/journey/!(upgrade)',
-  'infra/{bucket,deploy,forks,kms-keys,moves,plan}',
-  'install/{first-start,libraries}',
-  'platforms/*',
-  'provision/local/{listen-for-others,mirror-local,registry-local,restore-local,restore-word-count}',
-  'provision/lost-words',
-  'schemas/{formats/avro/like-java,registry/mirrored}',
-  'simulation/backup/requests',
-  'streams/runtime/{backlog,take-over}',
-]
-
-/** These suites need nothing but the packages, and take too long for `npm test`. */
-export const HEAVY = [
-  'broker/{extra-brokers,longest-requests,main,throttling}',
-  'broker/bucket/{backup,tier/tiered-storage}',
-  'broker/config/state-limits',
-  'broker/coordinator/{consumer-failover,consumers,failover,holders}',
-  'broker/handlers/{alter-replica-log-dirs,incremental-alter-configs,long-messages,reassignments,rights}',
-  'broker/metadata/{drivers/embedded,large-tree}',
-  'broker/network/hostile-*',
-  'broker/stalls/guard-thread',
-  'broker/storage/{crash,kill,start,log/append-preparation,log/checked-reads,log/tiered-start,segment/checksum-file}',
-  'broker/storage/cleaner/{compaction-property,disturbed-compaction}',
-  'cli/like-kafka',
-  'client/{*/failover,consumer/{last-records,shapes},model,page,silent-broker}',
-  'cluster/*',
-  'compat/platformatic',
-  'connect/tasks/{freeze-watch,missed-deletes}',
-  'connect/worker/{group,left-alone,processes}',
-  'console/canary/canary',
-  'console/{main,alerts/{alerter,three-nodes},changes/{access,empty-topic,start,tiered},history/store,picture/start}',
-  'console/{messages/{forward,reader-jobs,records,schemas,search,start},visitors/{kafka-login,sessions},watch/real-{cluster,groups},week/week}',
-  'fuzz/*',
-  'mirror/{acls,bucket,commands,comparison,mishaps,service,sources,standby}',
-  'promises/{behaviour,offer,stored-applications,stored-local-cluster}',
-  'provision/apply/{recorded-run,rotation,secure}',
-  'provision/recovery/bucket/{moments,restore}',
-  'provision/local/{companions-local,console-local,lifecycle,set-brokers-local,several-brokers-status,topic-keys}',
-  'provision/membership/{add-node,rebalance/rebalance,remove-node,set-address,set-brokers}',
-  'provision/{on-host/probe,recovery/several-brokers,ssh/host,verbs/{doctor,users},watch/client-problems}',
-  'provision/{membership/rebalance/planner,recovery/lost-authority,secrets/sync,users/new-user,verbs/secrets}',
-  'simulation/{bit-rot,damaged-coordinator,planned-moves,planted-bugs,simulation,stalled-disk,transactions/crash-matrix}',
-  'release/make-release',
-  'schemas/registry/under-fire',
-  'stacks/{main,operations}',
-  'streams/runtime/{bad-input,captured,defaults,earlier-moment,one-process,order,redeploy,schemas,several-processes,table-joins,under-fire}',
-  'testing/*',
-]
+/** In CPU seconds. Two cores work off about 110 of them in a minute. `required` is what `--ci` always runs. */
+export const BUDGETS = {
+  quick: 290,
+  heavy: 3000,
+  install: 300,
+  real: 7000,
+  hosts: 3000,
+  slow: 26_000,
+  required: 1700,
+}
+/** The most that one suite of the lane `quick` may cost. */
+const QUICK = { cpu: 1.5, seconds: 20 }
+/** A suite that costs more CPU seconds is in the lane `slow`. */
+const SLOW_CPU = 200
+/** A provision and an upgrade on hosts, and the samples of earlier releases. */
+const REQUIRED = /^tests\/(hosts\/(provision|journey\/upgrade)\.|promises\/(stored-|offer\.|cluster-files\.))/
+/** The suites of each folder in tests/, the cheapest first. A suite outside of these folders, such as main-job, is a part by itself. */
+const PARTS = Map.groupBy(
+  allSuites().toSorted((a, b) => costOf(a).cpu - costOf(b).cpu),
+  partOf,
+)
 
 export function laneOf(suite: string): Lane {
-  if (isAmong(SLOW, suite)) return 'slow'
-  if (isAmong(['install/*'], suite)) return 'install'
+  const { cpu, seconds } = costOf(suite)
+  if (cpu > SLOW_CPU && !isRequired(suite)) return 'slow'
+  if (partOf(suite) === 'install') return 'install'
   if (needsHosts(suite)) return 'hosts'
   if (needsSetup(suite)) return 'real'
-  return isAmong(HEAVY, suite) ? 'heavy' : 'quick'
+  if (cpu <= QUICK.cpu && seconds <= QUICK.seconds) return 'quick'
+  return PARTS.get(partOf(suite))?.find((one) => !needsSetup(one)) === suite ? 'quick' : 'heavy'
 }
 
-function isAmong(patterns: readonly string[], suite: string): boolean {
-  return patterns.some((pattern) => path.matchesGlob(path.relative(TESTS, suite), `${pattern}.test.ts`))
+export function isRequired(suite: string): boolean {
+  return REQUIRED.test(shortName(suite))
+}
+
+function partOf(suite: string): string {
+  return shortName(suite).split('/')[1]!
+}
+
+/** For `npm run check`. */
+export function budgetProblems(suites = allSuites()): string[] {
+  const groups = { ...Object.groupBy(suites, laneOf), required: suites.filter(isRequired) }
+  const problems = suites
+    .filter((suite) => !COSTS.has(suite))
+    .map((suite) => `A suite has no recorded cost. Type: npm test -- --record ${shortName(suite)}`)
+  for (const name of [...LANES, 'required'] as const) {
+    const cpu = Math.round(cpuOf(groups[name] ?? []))
+    if (cpu <= BUDGETS[name]) continue
+    problems.push(
+      `The ${name} suites cost ${cpu} CPU seconds, and their budget is ${BUDGETS[name]}. See docs/testing.md#costs-and-budgets.`,
+    )
+  }
+  return problems
 }

@@ -1,42 +1,60 @@
-/** Finds the sources that a file uses: its imports at run time, and the programs that it starts by their paths. */
-import { existsSync, readFileSync } from 'node:fs'
+/** Finds what a file uses: its imports at run time, and the programs, data and folders whose paths stand in it. */
+import { existsSync, globSync, readFileSync, statSync } from 'node:fs'
 import path from 'node:path'
 
-const TYPE_IMPORT = /^(?:import|export) type [^'"]*from '[^']*'/gm
+export const ROOT = path.resolve(import.meta.dirname, '../..')
+
+const NOT_RUN = /^(?:import|export) type [^'"]*from '[^']*'|^\s*(?:\/\*\*|\*|# ).*/gm
 const IMPORTED = /(?:from|import)\s*'(\.[^']+\.ts)'/g
-/** Matches the path in `path.resolve(import.meta.dirname, '../../broker/main.ts')`. */
-const NAMED = /'([\w./-]+\.ts)'/g
+/** Matches the paths in '../a.ts' and `${ROOT}/a/b`, and the folder in `./a/${name}.ts`. */
+const NAMED = /(?<=['"`]|[}"]\/)(?:[\w.][\w./-]*(?=['"`])|[\w.][\w./-]*\/(?=[\w-]*\$\{|[*{]))/g
+const CODE = /\.(tsx?|[cm]js|sh)$/
 
 /** The modules that a file always imports. A suite loads an optional prerequisite with `import()`. */
-export const importsOf = finder(IMPORTED)
+export const importsOf = cached((file) =>
+  [...codeOf(file).matchAll(IMPORTED)].map(([, name]) => path.resolve(file, '..', name!)),
+)
 
-/** The modules that a file imports, and the sources whose paths stand in it. */
-export const sourcesOf = finder(NAMED)
+/** A folder counts as using the programs in it. The folders above a file do not count: see concerned.ts. */
+export const usedBy = cached((file) => {
+  if (statSync(file).isDirectory())
+    return globSync('**/!(*.test).{ts,cjs,mjs,sh}', { cwd: file }).map((name) => path.join(file, name))
+  const code = CODE.test(file) ? codeOf(file) : ''
+  const names = (code.match(NAMED) ?? []).filter((name) => /[./]/.test(name) || code.includes('import.meta'))
+  return names
+    .flatMap((name) => [path.resolve(file, '..', name), name.includes('/') ? path.resolve(ROOT, name) : file])
+    .filter(
+      (used) =>
+        !`${file}/`.startsWith(path.join(used, '/')) && !/^(\.|node_modules)|\.md$/.test(shortName(used)),
+    )
+})
 
-function finder(pattern: RegExp): (file: string) => readonly string[] {
+function cached(find: (file: string) => string[]): (file: string) => readonly string[] {
   const found = new Map<string, readonly string[]>()
-  return (file) => {
-    const known = found.get(file)
-    if (known !== undefined) return known
-    const text = textOf(file).replaceAll(TYPE_IMPORT, '')
-    const targets = [...text.matchAll(pattern)].map(([, name]) => path.resolve(path.dirname(file), name!))
-    const sources = [...new Set(targets)].filter((target) => existsSync(target))
-    found.set(file, sources)
-    return sources
-  }
+  return (file) => found.get(file) ?? found.set(file, [...new Set(find(file))].filter(existsSync)).get(file)!
+}
+
+function codeOf(file: string): string {
+  return textOf(file).replaceAll(NOT_RUN, '')
 }
 
 /** Empty if there is no such file. */
 export function textOf(file: string): string {
-  return existsSync(file) ? readFileSync(file, 'utf8') : ''
+  return statSync(file, { throwIfNoEntry: false })?.isFile() ? readFileSync(file, 'utf8') : ''
 }
 
 /** Returns the files, and all files that `next` finds from them. */
-export function reachable(
-  files: readonly string[],
-  next: (file: string) => readonly string[],
-): ReadonlySet<string> {
+export function reachable(files: readonly string[], next: (file: string) => readonly string[]): Set<string> {
   const seen = new Set(files)
   for (const file of seen) for (const source of next(file)) seen.add(source)
   return seen
+}
+
+export function allSuites(): string[] {
+  return globSync('tests/**/*.test.ts', { cwd: ROOT }).map((name) => path.join(ROOT, name))
+}
+
+/** Returns the path of a file within the project, such as tests/run.test.ts. */
+export function shortName(file: string): string {
+  return path.relative(ROOT, file)
 }

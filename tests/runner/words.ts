@@ -1,59 +1,57 @@
 /** Reads the words after `npm test --`: patterns for tests, options of `tests/run.ts`, and options for jest. */
+import os from 'node:os'
+
 import { type Lane, LANES } from './lanes.ts'
 
+/** `npm test -- --help` explains the options. */
 export interface Words {
-  /** Parts of the paths of the tests. */
-  readonly patterns: readonly string[]
-  /** A commit. Only tests that are concerned by changes since this commit will run. */
-  readonly changedSince?: string
-  /** Only the suites of these lanes will run. Missing if `--all`, `--changed` or a pattern chooses among all suites. */
-  readonly lanes?: readonly Lane[]
-  /** Only this part of the chosen suites will run. The first has the number 1. */
-  readonly shard?: { readonly number: number; readonly count: number }
-  /** Leaves out the suites that have passed, unless a change affects them (history.ts). */
-  readonly resumes?: true
-  /** The time limit of the whole run. */
-  readonly minutes: number
+  patterns: string[]
+  changedSince?: string
+  ciSince?: string
+  /** Missing if `--all`, `--changed` or a pattern chooses among all suites. */
+  lanes?: Lane[]
+  /** The first part has the number 1. */
+  shard?: { readonly number: number; readonly count: number }
+  resumes?: true
+  records?: true
+  retries?: true
+  lists?: true
+  /** Leaves out slow tests (support/slow-test.ts). */
+  isInLane?: boolean
+  workers: number
+  minutes: number
   /** For jest, with their values. */
-  readonly options: readonly string[]
+  options: string[]
 }
 
-/** Well above the usual duration, because some machines are slow. */
-const DEFAULT_MINUTES = 300
-
-export function readWords(words: readonly string[]): Words {
-  const patterns: string[] = []
-  const options: string[] = []
-  let changedSince: string | undefined
-  const lanes: Lane[] = []
-  let shard: Words['shard']
-  let minutes = DEFAULT_MINUTES
-  const rest = words.values()
+export function readWords(typed: readonly string[]): Words {
+  // Suites often wait, so there is one worker more than there are cores.
+  const words: Words = { patterns: [], options: [], minutes: 300, workers: os.availableParallelism() + 1 }
+  const rest = typed.values()
   for (const word of rest) {
-    const [name, value] = word.split('=', 2)
-    if (name === '--changed') changedSince = value ?? 'HEAD'
-    else if (name === '--lane') lanes.push(...(value ?? rest.next().value ?? '').split(',').map(laneNamed))
-    else if (name === '--minutes') minutes = positive(value ?? rest.next().value)
-    else if (name === '--shard') shard = shardNamed(value ?? rest.next().value)
+    const [name, given] = word.split('=', 2)
+    const value = (): string => given ?? rest.next().value ?? ''
+    if (name === '--changed') words.changedSince = given ?? 'HEAD'
+    else if (name === '--ci') words.ciSince = given ?? 'HEAD'
+    else if (name === '--lane') (words.lanes ??= []).push(...value().split(',').map(laneNamed))
+    else if (name === '--minutes') words.minutes = positive(name, value())
+    else if (name === '--shard') words.shard = shardNamed(value())
+    else if (name === '--maxWorkers' || name === '-w') words.workers = Math.ceil(positive(name, value()))
+    else if (word === '--runInBand' || word === '-i') words.workers = 1
+    else if (word === '--resume') words.resumes = true
+    else if (word === '--record') words.records = true
+    else if (word === '--retry') words.retries = true
+    else if (word === '--list') words.lists = true
     // After an option of jest, a word may be the value of that option.
-    else if (options.length === 0 && !word.startsWith('-')) patterns.push(word)
-    else if (word !== '--all' && word !== '--resume') options.push(word)
+    else if (words.options.length === 0 && !word.startsWith('-')) words.patterns.push(word)
+    else if (word !== '--all') words.options.push(word)
   }
-  const resumes = words.includes('--resume')
-  if (resumes && (changedSince !== undefined || lanes.length + options.length > 0))
+  const { resumes, changedSince, ciSince, lanes, records, retries, options, patterns } = words
+  if (resumes && [changedSince, ciSince, lanes, records, retries, ...options].some(Boolean))
     throw new Error('--resume runs whole suites. Beside it, give only paths, --shard and --minutes.')
-  const isChosen =
-    resumes || words.includes('--all') || changedSince !== undefined || patterns.length + lanes.length > 0
-  if (!isChosen) lanes.push('quick')
-  return {
-    patterns,
-    minutes,
-    options,
-    ...(shard && { shard }),
-    ...(resumes && { resumes }),
-    ...(lanes.length > 0 && { lanes }),
-    ...(changedSince !== undefined && { changedSince }),
-  }
+  if (ciSince !== undefined) words.lanes ??= LANES.filter((lane) => lane !== 'quick')
+  if (![resumes, changedSince, typed.includes('--all'), ...patterns].some(Boolean)) words.lanes ??= ['quick']
+  return { ...words, isInLane: records ?? words.lanes !== undefined }
 }
 
 function laneNamed(name: string): Lane {
@@ -62,14 +60,14 @@ function laneNamed(name: string): Lane {
   throw new Error(`--lane=${name}: must be one of ${LANES.join(', ')}, as in --lane=heavy,real`)
 }
 
-function shardNamed(text = ''): NonNullable<Words['shard']> {
+function shardNamed(text: string): NonNullable<Words['shard']> {
   const [number, count] = /^(\d+)\/(\d+)$/.exec(text)?.slice(1).map(Number) ?? []
   if (number && count && number <= count) return { number, count }
   throw new Error(`--shard=${text}: must be a part and the number of parts, as in --shard=2/8`)
 }
 
-function positive(text = ''): number {
+function positive(option: string, text: string): number {
   const value = Number(text)
   if (value > 0) return value
-  throw new Error(`--minutes=${text}: must be a number above 0, as in --minutes=30`)
+  throw new Error(`${option}=${text}: must be a number above 0, as in ${option}=4`)
 }

@@ -3,13 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 
 import type { AxeResults } from 'axe-core'
-import {
-  type Browser,
-  type BrowserContext,
-  type BrowserContextOptions,
-  chromium as driver,
-  type Page,
-} from 'playwright-core'
+import { type Browser, type BrowserContextOptions, chromium as driver, type Page } from 'playwright-core'
 
 import { chromium, type Chromium } from '../setup/chromium.ts'
 import { describeWith } from './requires.ts'
@@ -17,8 +11,6 @@ import { describeWith } from './requires.ts'
 export type { Page }
 
 const WAIT_MS = 30_000
-const MOST_LOADS = 10
-const NETWORK_CHANGED = 'net::ERR_NETWORK_CHANGED'
 
 export class TestBrowser {
   /** What a page must never do: throw, break its CSP, open a dialog of the browser, or ask another origin. */
@@ -54,7 +46,9 @@ export class TestBrowser {
       if (/Content.Security.Policy|Trusted(HTML|Script| Type)/i.test(line.text()))
         this.faults.push(line.text())
     })
-    return load(context, url)
+    const page = await context.newPage()
+    await page.goto(url)
+    return page
   }
 
   async closeWindows(): Promise<void> {
@@ -64,27 +58,6 @@ export class TestBrowser {
   close(): Promise<void> {
     return this.#browser.close()
   }
-}
-
-/**
- * Chromium fails all requests that wait for a connection when the machine gets or loses an address, even requests to
- * the loopback. Suites with hosts add addresses at any time, so such a page is loaded again.
- */
-async function load(context: BrowserContext, url: string): Promise<Page> {
-  for (let attempt = 0; attempt < MOST_LOADS; attempt += 1) {
-    const page = await context.newPage()
-    let isInterrupted = false
-    page.on('requestfailed', (request) => {
-      isInterrupted ||= request.failure()?.errorText === NETWORK_CHANGED
-    })
-    await page.goto(url).catch((error: Error) => {
-      isInterrupted ||= error.message.includes(NETWORK_CHANGED)
-      if (!isInterrupted) throw error
-    })
-    if (!isInterrupted) return page
-    await page.close()
-  }
-  throw new Error(`${url} failed to load ${MOST_LOADS} times: ${NETWORK_CHANGED}`)
 }
 
 /** `describe` with one browser. After each test its windows close, and the test fails if a page had a fault. */

@@ -10,8 +10,7 @@ import { brotliDecompressSync } from 'node:zlib'
 
 import { compareVersions } from '../../common/runtime/version.ts'
 
-const ROOT = path.resolve(import.meta.dirname, '../..')
-const FIXTURES = path.join(ROOT, 'tests/fixtures')
+const FIXTURES = path.resolve(import.meta.dirname, '../fixtures')
 
 /** The fixtures of 0.1 to 0.4 have the names of their commits, and later ones have their versions. */
 const COMMITS = ['5d4c42a', '1ca2807', '632c876d', 'f7c6d63b']
@@ -37,6 +36,6 @@ export function unpackFormerRelease(folder: string, release = RELEASES[0]!): voi
   const archive = readFileSync(path.join(FIXTURES, `checkout-${release}.tar.br`))
   mkdirSync(folder)
   execFileSync('tar', ['-x', '-C', folder], { input: brotliDecompressSync(archive) })
-  symlinkSync(path.join(ROOT, 'node_modules'), path.join(folder, 'node_modules'))
-  copyFileSync(path.join(ROOT, 'package-lock.json'), path.join(folder, 'package-lock.json'))
+  symlinkSync(path.join(FIXTURES, '../../node_modules'), path.join(folder, 'node_modules'))
+  copyFileSync(path.join(FIXTURES, '../../package-lock.json'), path.join(folder, 'package-lock.json'))
 }

@@ -4,7 +4,7 @@
  * unchanged sources.
  */
 import { createHash } from 'node:crypto'
-import { mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 
 import type { EtcdProgram } from '../setup/etcd.ts'
@@ -16,7 +16,7 @@ import { claimSubnet, type KeptHosts, subnetOf } from './systemd-hosts.ts'
 const ROOT = path.resolve(import.meta.dirname, '../..')
 const PREFIX = 'hosts-cluster-'
 
-/** Returns a cluster that no other process uses at the moment. Makes one where there is none. */
+/** Returns a cluster whose subnet is free in this network namespace. Makes one where there is none. */
 export async function keptCluster(
   image: HostsImage,
   etcd: EtcdProgram,
@@ -38,17 +38,19 @@ export async function keptCluster(
 async function make(name: string, image: HostsImage, etcd: EtcdProgram, isSecure: boolean): Promise<void> {
   const trial = await ProvisionedHosts.start(image, etcd.path)
   const folder = path.join(TOOLS_FOLDER, `${name}${subnetOf(trial.host(1).address)}`)
-  const partial = path.join(TOOLS_FOLDER, `partial-${path.basename(folder)}`)
+  const partial = await mkdtemp(path.join(TOOLS_FOLDER, `partial-${name}`))
   try {
     if (isSecure) trial.keys = SECURE
     await trial.provision()
     await trial.waitUntilHealthy()
-    await rm(partial, { recursive: true, force: true })
-    await mkdir(partial)
     await trial.keep(partial)
-    await rename(partial, folder)
+    await rename(partial, folder).catch((error: NodeJS.ErrnoException) => {
+      // A suite in another network namespace may have made the same cluster meanwhile.
+      if (error.code !== 'ENOTEMPTY') throw error
+    })
   } finally {
     await trial.stop()
+    await rm(partial, { recursive: true, force: true })
   }
 }
 

@@ -16,6 +16,19 @@ export function withinCgroup(name: string, program: readonly string[]): string[]
   return ['sh', '-c', ENTER, 'sh', cgroupsOf(name).join(':'), ...program]
 }
 
+/** The end of the name of a cgroup that has one jest process and its programs. */
+export const SUITE_CGROUP = '-suite'
+
+/** The CPU time of this process and its programs. Outside of a suite's cgroup, it lacks daemons and programs that still run. */
+export function cpuSecondsSoFar(): number {
+  const file = cgroupsOf('cpu.stat').find(
+    (one) => one.endsWith(`${SUITE_CGROUP}/cpu.stat`) && existsSync(one),
+  )
+  if (file !== undefined) return Number(/usage_usec (\d+)/.exec(readFileSync(file, 'utf8'))![1]) / 1e6
+  const ticks = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]!.split(' ').slice(11, 15)
+  return ticks.reduce((sum, count) => sum + Number(count), 0) / 100
+}
+
 /** Removes the cgroup and all cgroups below it. No process may run there. */
 export function removeCgroup(name: string): void {
   for (const cgroup of cgroupsOf(name)) removeTree(cgroup)

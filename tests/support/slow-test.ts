@@ -2,8 +2,9 @@
 import process from 'node:process'
 
 export const IN_LANE_VARIABLE = 'BROKERKIT_TEST_IN_LANE'
+export const isInLane = process.env[IN_LANE_VARIABLE] === 'true'
 
 export function slowTest(title: string, body: () => Promise<void>, timeoutMs?: number): void {
-  const declare = process.env[IN_LANE_VARIABLE] === 'true' ? undefined : test
+  const declare = isInLane ? undefined : test
   declare?.(title, body, timeoutMs)
 }

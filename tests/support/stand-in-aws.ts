@@ -8,6 +8,7 @@ import type { Prerequisite } from '../setup/prerequisite.ts'
 import { terraform, type Terraform } from '../setup/terraform.ts'
 import { parseXml, type XmlValue } from './xml.ts'
 
+// Commands that run there start the programs in 'stacks/'.
 export const ROOT = path.resolve(import.meta.dirname, '../..')
 const BIN = path.join(ROOT, 'node_modules/.bin')
 const START_TIMEOUT_MS = 120_000

@@ -12,7 +12,7 @@ import { formatProperties } from '../../common/properties/properties-file.ts'
 import { freeze } from './freeze.ts'
 import { LOOPBACK, type Place } from './place.ts'
 
-const CHECKOUT = path.resolve(import.meta.dirname, '../..')
+const PROGRAM = path.resolve(import.meta.dirname, '../../broker/main.ts')
 /** Node keeps the compiled sources there, main.ts included, as on hosts. */
 const COMPILE_CACHE = path.resolve(import.meta.dirname, '../../node_modules/.cache/brokerkit')
 /** The value that broker.service has. */
@@ -72,7 +72,7 @@ export class BrokerProcess {
     const [program, args] = this.#place.command(process.execPath, [
       MAX_YOUNG_OBJECTS,
       ...(options.nodeOptions ?? []),
-      path.join(options.release ?? CHECKOUT, 'broker/main.ts'),
+      options.release === undefined ? PROGRAM : path.join(options.release, 'broker/main.ts'),
       file,
     ])
     const env = { ...process.env, NODE_COMPILE_CACHE: COMPILE_CACHE, ...options.environment }

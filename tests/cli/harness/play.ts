@@ -32,7 +32,7 @@ const NO_ZOOKEEPER = '127.0.0.1:2181'
 export const SCRIPT_NAMES = readdirSync(path.join(TESTS, 'scripts')).map((file) => path.parse(file).name)
 
 export async function loadScript(name: string): Promise<Script> {
-  return ((await import(path.join(TESTS, 'scripts', `${name}.ts`))) as { script: Script }).script
+  return ((await import(`../scripts/${name}.ts`)) as { script: Script }).script
 }
 
 export function recordingFile(name: string): string {

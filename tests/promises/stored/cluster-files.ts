@@ -8,7 +8,9 @@ import { ROOT } from '../offer/package.ts'
 
 /** Copies the cluster files that a release records. */
 export function copyExamplesTo(folder: string): void {
-  for (const file of globSync('{tests/promises/cluster-files,examples}/!(compose*).yaml', { cwd: ROOT }))
+  for (const file of globSync(['tests/promises/cluster-files/*.yaml', 'examples/!(compose*).yaml'], {
+    cwd: ROOT,
+  }))
     cpSync(path.join(ROOT, file), path.join(folder, path.basename(file)))
 }
 

@@ -3,6 +3,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { parseProperties } from '../../../common/properties/properties-file.ts'
+import { compareVersions } from '../../../common/runtime/version.ts'
+import { versionOfRelease } from '../../support/former-release.ts'
+import { isInLane } from '../../support/slow-test.ts'
 import { WireClient } from '../../support/wire-client.ts'
 import type { Offer } from '../offer/offer.ts'
 import { unpack } from './archive.ts'
@@ -14,14 +17,15 @@ import { viewOf, type View } from './view.ts'
 
 export const FOLDER = path.resolve(import.meta.dirname, '../../fixtures/releases')
 
-/** The names of the releases whose data and commands must keep working. */
+/** The names of the releases whose data and commands must keep working, the oldest first. */
 export const RELEASES: readonly string[] = readdirSync(FOLDER, { withFileTypes: true })
   .flatMap((entry) => (entry.isDirectory() ? [entry.name] : []))
-  .toSorted()
+  .toSorted((a, b) => compareVersions(versionOfRelease(a), versionOfRelease(b)))
 
-/** The releases that have this sample. A release lacks the samples of later features. */
+/** The releases that have this sample. A release lacks the samples of later features. A lane opens only the oldest and the newest. */
 export function releasesWith(sample: string): string[] {
-  return RELEASES.filter((release) => existsSync(path.join(FOLDER, release, `${sample}.json`)))
+  const all = RELEASES.filter((release) => existsSync(path.join(FOLDER, release, `${sample}.json`)))
+  return isInLane ? all.toSpliced(1, all.length - 2) : all
 }
 
 /** What a release offered. Release 5d4c42a had no commands, tools or exports, so its record has no `package`. */

@@ -36,7 +36,7 @@ describe('a valid cluster.yaml', () => {
     (name) => name.endsWith('.yaml') && !name.startsWith('compose'),
   )
   test.each(examples)('is in examples/%s', async (example) => {
-    const file = await readClusterFile(path.join('examples', example))
+    const file = await readClusterFile(`examples/${example}`)
     expect(file.nodes.map(({ id }) => id)).toEqual([1, 2, 3])
   })
 

@@ -98,7 +98,7 @@ test('the sections that init writes as comments are valid', () => {
 test.each(Object.keys(EXAMPLES))(
   'examples/%s is what init writes, put there by `npm run docs`',
   async (name) => {
-    expect(await readFile(path.join('examples', name), 'utf8')).toBe(EXAMPLES[name])
+    expect(await readFile(`examples/${name}`, 'utf8')).toBe(EXAMPLES[name])
   },
 )
 

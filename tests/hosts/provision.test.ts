@@ -1,0 +1,17 @@
+/** The provision that CI runs for each commit. three-hosts.test.ts has the refusals and the faults. */
+import { describeWith } from '../support/requires.ts'
+import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
+
+await describeWith(hostsWithEtcd, 'three new hosts', (needed) => {
+  const used = useHosts(needed, { bare: true, secure: true })
+
+  test('get a secure cluster that keeps records, and a second run changes nothing', async () => {
+    await used.trial.provision()
+    expect((await used.trial.waitUntilHealthy()).problems).toEqual([])
+    expect(await used.trial.provision()).toMatchObject({ changes: [], started: [], restarted: [] })
+    await used.openLedger()
+    await used.ledger.write(100)
+    expect(used.ledger.acknowledged).toHaveLength(100)
+    expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
+  })
+})
