@@ -1,5 +1,5 @@
 /** `npm test` with real jest, in a project of tiny suites. */
-import { readFileSync, readlinkSync } from 'node:fs'
+import { readFileSync, readlinkSync, rmSync } from 'node:fs'
 
 import { execa } from 'execa'
 
@@ -27,11 +27,17 @@ beforeAll(async () => {
     'tests/mixed.test.ts': `${suite('expect(1).toBe(2)')} test('well', () => {}); test.skip('no kcat', () => {})`,
     'tests/broken/import.test.ts': "throw new Error('on import')",
     'tests/broken/hook.test.ts': `${suite('')} afterAll(() => { throw new Error('in a hook') })`,
-    'tests/broken/exit.test.ts': suite('process.exit(0)'),
+    'tests/broken/exit.test.ts': suite(
+      `process.exit(0) /* jest starts with the longest file: ${'.'.repeat(99)} */`,
+    ),
     'tests/endless.test.ts': suite('for (;;);'),
     'tests/flaky.test.ts': suite(
       `${FS} fs.appendFileSync('n.log', 'x'); expect(fs.statSync('n.log').size).toBe(2)`,
     ),
+    'tests/broken/z.test.ts': suite(''),
+    'tests/data.txt': '',
+    'tests/reader.test.ts': suite(`${FS} fs.readFileSync('tests/data.txt'); await import('../half.ts')`),
+    'half.ts': 'export const half = process.pid > 0 ? 1 : 2',
     'tests/daemon.test.ts': suite(DAEMON),
     'tests/support/systemd-hosts.ts': '',
     'tests/hosts/network.test.ts': `import '../support/systemd-hosts.ts'
@@ -50,7 +56,8 @@ test('reports skipped and failed tests with their reasons, also after a second t
 })
 
 test('fails for a file that cannot load, a failed hook, and a suite that ends jest', async () => {
-  const { stdout, exitCode } = await run('broken', '--maxWorkers=3')
+  const { stdout, exitCode } = await run('broken', '--maxWorkers=1')
+  expect(stdout).not.toContain('z.test.ts')
   expect(stdout).toMatch(/import.test.ts: the file could not run\n.*\n +on import/)
   expect(stdout).toContain('in a hook')
   expect(stdout).toContain('exit.test.ts: jest ended with exit code 0')
@@ -72,6 +79,21 @@ test('ends at the time limit, and names the suites that have not finished', asyn
   expect(exitCode).toBe(1)
 })
 
+test('fails if jest fails although each test has passed', async () => {
+  const { stdout } = await run('reader', '--coverage', '--coverageThreshold={"global":{"branches":100}}')
+  expect(stdout).toMatch(/exit code 1\n\n1 passed, 1 failed/)
+})
+
+test('a removed file affects its users, and a new private path affects no suite', async () => {
+  const manifest = (exports: object): string => JSON.stringify({ type: 'module', exports }, undefined, 2)
+  await commitIn(project, { 'package.json': manifest({ './a.ts': null }) })
+  rmSync(`${project}/tests/data.txt`)
+  await commitIn(project, { 'package.json': manifest({ './a.ts': null, './b.ts': null }) })
+  expect((await run('--changed=HEAD^', '--list')).stdout).toMatch(/Chosen: 1\n {2}tests\/reader/)
+  await commitIn(project, { 'package.json': manifest({ './a.ts': './half.ts' }) })
+  expect((await run('--changed=HEAD^', '--list')).stdout).toContain('tests/mixed')
+})
+
 await describeWith(namespaces, 'as root', () => {
   test('records the CPU time of daemons too, and nothing for a failed suite', async () => {
     await run('daemon', 'mixed', '--record')
@@ -82,7 +104,7 @@ await describeWith(namespaces, 'as root', () => {
 
   test('CI gives a suite with hosts its own network, and names the suites that it leaves out', async () => {
     await commitIn(project, { 'tests/runner/costs.tsv': 'tests/endless.test.ts\t9999\t9999\n' })
-    const { stdout, stderr } = await run('--ci')
+    const { stdout, stderr } = await run('--for-ci')
     expect(stdout).toMatch(
       /Left out.*: 1\n {2}tests\/endless.test.ts \(slow, 9999 CPU seconds\)\n\n1 passed, 0 failed/,
     )

@@ -22,7 +22,7 @@ const USAGE = `Usage: npm test [-- OPTIONS]. Without options, it runs the lane q
   --lane=A,B          these lanes: ${LANES.join(', ')}
   --all               every test
   --changed[=COMMIT]  the suites that your changes may affect, the nearest first
-  --ci[=COMMIT]       what CI runs after the lane quick, for the changes since COMMIT
+  --for-ci[=COMMIT]   what CI runs after the lane quick, for the changes since COMMIT
   --resume            every test, without the suites that passed in such a run and that no later commit affects
   --shard=I/N         part I of N of the chosen suites
   --list              print the chosen suites with their lanes and costs, and run nothing
@@ -48,8 +48,9 @@ async function main(): Promise<void> {
   }
   if (words.resumes) return resume(named, suites, words)
   await run(suites, words, (result) => {
-    if (words.records && result.failures.length + result.skipped.length === 0)
-      recordCost(result.suite, result)
+    if (!words.records) return
+    if (result.failures.length + result.skipped.length === 0) recordCost(result.suite, result)
+    else console.error('Its cost is not recorded, because it has failed or skipped tests.')
   })
 }
 

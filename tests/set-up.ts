@@ -17,7 +17,7 @@ new Command('npm run test:setup --')
   .argument('[paths...]', 'only for the suites with this text in their paths')
   .option('--lane <lanes>', 'only for these lanes, as in npm test')
   .option('--shard <I/N>', 'only for this part of the suites, as in npm test')
-  .option('--ci [commit]', 'only for the suites that CI chooses, as in npm test')
+  .option('--for-ci [commit]', 'only for the suites that CI chooses, as in npm test')
   .parse()
 const words = readWords(['--all', ...process.argv.slice(2)])
 const { patterns } = words

@@ -21,6 +21,8 @@ test('reads test patterns and its own options, and leaves other options to jest'
     minutes: 5,
     options: ['-t', 'a name'],
   })
+  expect(readWords(['-w2', '--ci'])).toMatchObject({ workers: 2, options: ['--ci'] })
+  expect(readWords(['--maxWorkers=1%']).workers).toBe(1)
   expect(readWords(['--changed']).changedSince).toBe('HEAD')
   expect(() => readWords(['--minutes=soon'])).toThrow('--minutes=soon: must be a number above 0')
 })
@@ -46,7 +48,7 @@ describe('a change', () => {
   test.each([
     ['broker/server.ts', [broker, tool, hosts, image, install, vm], [pure]],
     ['broker/metadata/drivers/embedded-worker.ts', [broker], [pure]],
-    ['mirror/service.ts', [hosts, install], [pure, broker, vm]],
+    ['mirror/service.ts', [hosts, install, vm], [pure, broker]],
     ['mirror/a removed file.ts', [hosts, install], [pure, broker]],
     ['stacks/plan-guard.ts', [aws], [pure, broker, tool, hosts, vm]],
     ['console/page/main.tsx', [install], [pure, broker]],
@@ -62,6 +64,8 @@ describe('a change', () => {
     ['bench/headline.ts', ['bench/headline'], [pure, broker, hosts]],
     ['docs/client.md', ['docs', 'client/page'], [pure, hosts, image]],
     ['CHANGELOG.md', ['release/versioning'], [pure, hosts]],
+    ['tests/platforms/on-windows.ts', ['platforms/windows'], [pure]],
+    ['tests/support/named by no suite.txt', [pure, hosts], []],
     ['package-lock.json', [pure, broker, hosts, vm], []],
     ['tests/runner/environment.ts', [pure, broker, hosts, vm], []],
   ])('of %s affects the suites that can use it', (changed, affected, others) => {

@@ -45,12 +45,17 @@ export function fillBudget(
 ): Set<string> {
   const taken = new Set(suites.filter(isRequired))
   const fill = (candidates: readonly string[], budget: number): void => {
-    for (const suite of candidates) if (cpuOf([...taken, suite]) <= budget) taken.add(suite)
+    let left = budget - cpuOf([...taken])
+    for (const suite of candidates) {
+      if (taken.has(suite) || costOf(suite).cpu > left) continue
+      taken.add(suite)
+      left -= costOf(suite).cpu
+    }
   }
-  const rank = (suite: string): string => hash('sha1', commit + shortName(suite))
+  const ranks = new Map(suites.map((suite) => [suite, hash('sha1', commit + shortName(suite))]))
   fill(nearest, CI_BUDGET - (CI_BUDGET - cpuOf([...taken])) / 3)
   fill(
-    suites.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1)),
+    suites.toSorted((a, b) => (ranks.get(a)! < ranks.get(b)! ? -1 : 1)),
     CI_BUDGET,
   )
   return taken

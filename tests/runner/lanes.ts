@@ -6,11 +6,11 @@ import { allSuites, shortName } from './sources.ts'
 export const LANES = ['quick', 'heavy', 'install', 'real', 'hosts', 'slow'] as const
 export type Lane = (typeof LANES)[number]
 
-/** In CPU seconds. Two cores work off about 110 of them in a minute. `required` is what `--ci` always runs. */
+/** In CPU seconds. Two cores work off about 110 of them in a minute. `required` is what `--for-ci` always runs. */
 export const BUDGETS = {
   quick: 290,
-  heavy: 3000,
-  install: 300,
+  heavy: 3800,
+  install: 900,
   real: 7000,
   hosts: 3000,
   slow: 26_000,
@@ -30,8 +30,8 @@ const PARTS = Map.groupBy(
 
 export function laneOf(suite: string): Lane {
   const { cpu, seconds } = costOf(suite)
-  if (cpu > SLOW_CPU && !isRequired(suite)) return 'slow'
   if (partOf(suite) === 'install') return 'install'
+  if (cpu > SLOW_CPU && !isRequired(suite)) return 'slow'
   if (needsHosts(suite)) return 'hosts'
   if (needsSetup(suite)) return 'real'
   if (cpu <= QUICK.cpu && seconds <= QUICK.seconds) return 'quick'

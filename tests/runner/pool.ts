@@ -27,6 +27,7 @@ const OWN_NETWORK = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec 
 const BATCH_CPU = 15
 /** After this time without output, a line names the running suites. */
 const SILENCE_MS = 60_000
+const SUCCESS = 'jest ended with exit code 0'
 
 export interface Run extends Words {
   /** Ends the run. The suites that have not finished fail with its reason. */
@@ -35,6 +36,7 @@ export interface Run extends Words {
 }
 
 export async function runSuites(suites: readonly string[], run: Run): Promise<Result[]> {
+  const isOneRun = run.options.some((option) => /^(--coverage|--collectCoverage|--bail|-b)/.test(option))
   const results: Result[] = []
   const running = new Set<string>()
   const silence = setInterval(() => say(`running: ${[...running].map(shortName).join(', ')}`), SILENCE_MS)
@@ -46,20 +48,26 @@ export async function runSuites(suites: readonly string[], run: Run): Promise<Re
     silence.refresh()
     run.onResult(result)
   }
+  const runBatch = async (batch: readonly string[]): Promise<void> => {
+    for (const suite of batch) running.add(suite)
+    const why = run.signal.aborted ? `not started ${run.signal.reason}` : await runJest(batch, run, onResult)
+    const left = batch.filter((suite) => running.has(suite))
+    const hasFailed = results.some(({ suite, failures }) => batch.includes(suite) && failures.length > 0)
+    // jest may fail although its suites pass, for example with a coverage threshold.
+    for (const suite of left.length > 0 || hasFailed || why === SUCCESS ? left : batch.slice(-1))
+      // After a crash, a process for each suite shows which one has caused it.
+      if (left.length > 0 && batch.length > 1 && !isOneRun && !run.signal.aborted) await runBatch([suite])
+      else onResult({ suite, passed: 0, failures: [why], skipped: [], output: [], cpu: 0, seconds: 0 })
+  }
   const work = async (queue: string[], mostCpu: number): Promise<void> => {
     while (queue.length > 0) {
       const batch = [queue.shift()!]
       while (queue.length > 0 && cpuOf([...batch, queue[0]!]) < mostCpu) batch.push(queue.shift()!)
-      for (const suite of batch) running.add(suite)
-      const why = run.signal.aborted
-        ? `not started ${run.signal.reason}`
-        : await runJest(batch, run, onResult)
-      for (const suite of batch.filter((one) => running.has(one)))
-        onResult({ suite, passed: 0, failures: [why], skipped: [], output: [], cpu: 0, seconds: 0 })
+      await runBatch(batch)
     }
   }
   const { hosts = [], others = [] } = Object.groupBy(suites, (one) => (needsHosts(one) ? 'hosts' : 'others'))
-  const mostCpu = Math.min(BATCH_CPU, cpuOf(others) / run.workers)
+  const mostCpu = isOneRun ? Infinity : Math.min(BATCH_CPU, cpuOf(others) / run.workers)
   await Promise.all(Array.from({ length: run.workers }, () => work(others, mostCpu)))
   // Hosts use the CPU for as long as they run, so each gets two cores to itself (docs/design/testing.md).
   await Promise.all(Array.from({ length: Math.max(1, Math.floor(run.workers / 2)) }, () => work(hosts, 0)))
@@ -67,7 +75,7 @@ export async function runSuites(suites: readonly string[], run: Run): Promise<Re
   return results
 }
 
-/** Returns the failure for those suites of the batch that jest has not reported. */
+/** Says how the process has ended. */
 async function runJest(batch: readonly string[], run: Run, onResult: Run['onResult']): Promise<string> {
   const folder = mkdtempSync(path.join(os.tmpdir(), 'brokerkit-'))
   // As root, some tests run programs as another user.
@@ -77,7 +85,8 @@ async function runJest(batch: readonly string[], run: Run, onResult: Run['onResu
     isRoot && (run.records ?? run.resumes) ? withinCgroup(cgroup, []) : [],
     isRoot && batch.some(needsHosts) ? OWN_NETWORK : [],
     [process.execPath, ...JEST, `--reporters=${path.join(import.meta.dirname, 'reporter.ts')}`],
-    [...run.options, '--runInBand', '--runTestsByPath', ...batch],
+    // A failed test may leave a connection open. The process must end anyway.
+    [...run.options, '--runInBand', '--forceExit', '--runTestsByPath', ...batch],
   ].flat()
   const env = { ...process.env, ...placesIn(folder), [IN_LANE_VARIABLE]: String(run.isInLane) }
   // jest gets its own process group, so that all processes that its tests started can be ended with it.

@@ -37,9 +37,9 @@ export default class Reporter {
     writeFileSync(3, `${JSON.stringify(result)}\n`)
   }
 
-  /** A failed test may leave a connection open. The process must end anyway. */
+  /** Each process would warn about `--forceExit`. */
   onRunComplete(): void {
-    process.exit()
+    console.warn = () => {}
   }
 }
 

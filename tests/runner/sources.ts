@@ -7,17 +7,18 @@ export const ROOT = path.resolve(import.meta.dirname, '../..')
 const NOT_RUN = /^(?:import|export) type [^'"]*from '[^']*'|^\s*(?:\/\*\*|\*|# ).*/gm
 const IMPORTED = /(?:from|import)\s*'(\.[^']+\.ts)'/g
 /** Matches the paths in '../a.ts' and `${ROOT}/a/b`, and the folder in `./a/${name}.ts`. */
-const NAMED = /(?<=['"`]|[}"]\/)(?:[\w.][\w./-]*(?=['"`])|[\w.][\w./-]*\/(?=[\w-]*\$\{|[*{]))/g
+const NAMED =
+  /(?<=['"`]|[}"]\/| (?=tests\/))(?:[\w.][\w./-]*(?=['"`]|(?<=\.ts) )|[\w.][\w./-]*\/(?=[\w-]*\$\{|[*{]))/g
 const CODE = /\.(tsx?|[cm]js|sh)$/
 
 /** The modules that a file always imports. A suite loads an optional prerequisite with `import()`. */
 export const importsOf = cached((file) =>
-  [...codeOf(file).matchAll(IMPORTED)].map(([, name]) => path.resolve(file, '..', name!)),
+  [...codeOf(file).matchAll(IMPORTED)].map(([, name]) => path.resolve(file, '..', name!)).filter(existsSync),
 )
 
-/** A folder counts as using the programs in it. The folders above a file do not count: see concerned.ts. */
+/** Includes missing files, which a change may have removed. A folder counts as using the programs in it. The folders above a file do not count: see concerned.ts. */
 export const usedBy = cached((file) => {
-  if (statSync(file).isDirectory())
+  if (statSync(file, { throwIfNoEntry: false })?.isDirectory())
     return globSync('**/!(*.test).{ts,cjs,mjs,sh}', { cwd: file }).map((name) => path.join(file, name))
   const code = CODE.test(file) ? codeOf(file) : ''
   const names = (code.match(NAMED) ?? []).filter((name) => /[./]/.test(name) || code.includes('import.meta'))
@@ -31,7 +32,7 @@ export const usedBy = cached((file) => {
 
 function cached(find: (file: string) => string[]): (file: string) => readonly string[] {
   const found = new Map<string, readonly string[]>()
-  return (file) => found.get(file) ?? found.set(file, [...new Set(find(file))].filter(existsSync)).get(file)!
+  return (file) => found.get(file) ?? found.set(file, [...new Set(find(file))]).get(file)!
 }
 
 function codeOf(file: string): string {

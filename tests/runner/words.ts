@@ -29,14 +29,14 @@ export function readWords(typed: readonly string[]): Words {
   const words: Words = { patterns: [], options: [], minutes: 300, workers: os.availableParallelism() + 1 }
   const rest = typed.values()
   for (const word of rest) {
-    const [name, given] = word.split('=', 2)
+    const [name, given] = word.replace(/^-w(?=\d)/, '-w=').split('=', 2)
     const value = (): string => given ?? rest.next().value ?? ''
     if (name === '--changed') words.changedSince = given ?? 'HEAD'
-    else if (name === '--ci') words.ciSince = given ?? 'HEAD'
+    else if (name === '--for-ci') words.ciSince = given ?? 'HEAD'
     else if (name === '--lane') (words.lanes ??= []).push(...value().split(',').map(laneNamed))
     else if (name === '--minutes') words.minutes = positive(name, value())
     else if (name === '--shard') words.shard = shardNamed(value())
-    else if (name === '--maxWorkers' || name === '-w') words.workers = Math.ceil(positive(name, value()))
+    else if (name === '--maxWorkers' || name === '-w') words.workers = workersNamed(value())
     else if (word === '--runInBand' || word === '-i') words.workers = 1
     else if (word === '--resume') words.resumes = true
     else if (word === '--record') words.records = true
@@ -64,6 +64,11 @@ function shardNamed(text: string): NonNullable<Words['shard']> {
   const [number, count] = /^(\d+)\/(\d+)$/.exec(text)?.slice(1).map(Number) ?? []
   if (number && count && number <= count) return { number, count }
   throw new Error(`--shard=${text}: must be a part and the number of parts, as in --shard=2/8`)
+}
+
+function workersNamed(text: string): number {
+  const unit = text.endsWith('%') ? os.availableParallelism() / 100 : 1
+  return Math.ceil(positive('--maxWorkers', text.replace(/%$/, '')) * unit)
 }
 
 function positive(option: string, text: string): number {
