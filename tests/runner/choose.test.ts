@@ -53,6 +53,7 @@ describe('a change', () => {
     ['stacks/plan-guard.ts', [aws], [pure, broker, tool, hosts, vm]],
     ['console/page/main.tsx', [install], [pure, broker]],
     ['lib/console/page.js', ['browser/journeys', hosts], [pure, broker]],
+    ['cli/main.ts', ['compat/tiered-storage'], [pure]],
     ['config/server.properties', [tool], [pure]],
     ['systemd/broker.service', [hosts, vm], [pure, broker]],
     ['container/Dockerfile', [image], [pure, broker, hosts]],

@@ -6,7 +6,7 @@ import { allSuites, shortName } from './sources.ts'
 export const LANES = ['quick', 'heavy', 'install', 'real', 'hosts', 'slow'] as const
 export type Lane = (typeof LANES)[number]
 
-/** In CPU seconds. Two cores work off about 110 of them in a minute. `required` is what `--for-ci` always runs. */
+/** In CPU seconds. Two cores work off about 100 of them in a minute. `required` is what `--for-ci` always runs. */
 export const BUDGETS = {
   quick: 290,
   heavy: 3800,
@@ -14,7 +14,7 @@ export const BUDGETS = {
   real: 7000,
   hosts: 3000,
   slow: 26_000,
-  required: 1700,
+  required: 1000,
 }
 /** The most that one suite of the lane `quick` may cost. */
 const QUICK = { cpu: 1.5, seconds: 20 }

@@ -8,7 +8,7 @@ const NOT_RUN = /^(?:import|export) type [^'"]*from '[^']*'|^\s*(?:\/\*\*|\*|# )
 const IMPORTED = /(?:from|import)\s*'(\.[^']+\.ts)'/g
 /** Matches the paths in '../a.ts' and `${ROOT}/a/b`, and the folder in `./a/${name}.ts`. */
 const NAMED =
-  /(?<=['"`]|[}"]\/| (?=tests\/))(?:[\w.][\w./-]*(?=['"`]|(?<=\.ts) )|[\w.][\w./-]*\/(?=[\w-]*\$\{|[*{]))/g
+  /(?<=['"`]|(?:[}"]|\$\w+)\/| (?=tests\/))(?:[\w.][\w./-]*(?=['"`]|(?<=\.ts) )|[\w.][\w./-]*\/(?=[\w-]*\$\{|[*{]))/g
 const CODE = /\.(tsx?|[cm]js|sh)$/
 
 /** The modules that a file always imports. A suite loads an optional prerequisite with `import()`. */

@@ -19,7 +19,7 @@ const EDITS: Readonly<Record<string, (text: string) => string>> = {
 export function kitWithToy(folder: string): string {
   const { files } = JSON.parse(readFileSync(path.join(ROOT, 'package.json'), 'utf8')) as { files: string[] }
   const sources = files.filter((name) => /^[a-z]+$/.test(name) && name !== 'dist')
-  for (const name of [...sources, 'stacks', 'CHANGELOG.md', 'LICENSE', 'package.json', 'package-lock.json'])
+  for (const name of [...sources, 'stacks/', 'CHANGELOG.md', 'LICENSE', 'package.json', 'package-lock.json'])
     cpSync(path.join(ROOT, name), path.join(folder, name), { recursive: true })
   symlinkSync(path.join(ROOT, 'node_modules'), path.join(folder, 'node_modules'))
   cpSync(path.join(ROOT, 'tests/fixtures/toy-service'), folder, { recursive: true })
