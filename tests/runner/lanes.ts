@@ -6,14 +6,14 @@ import { allSuites, shortName } from './sources.ts'
 export const LANES = ['quick', 'heavy', 'install', 'real', 'hosts', 'slow'] as const
 export type Lane = (typeof LANES)[number]
 
-/** In CPU seconds. Two cores work off about 100 of them in a minute. `required` is what `--for-ci` always runs. */
+/** In CPU seconds. Two cores work off about 85 of them in a minute. `required` is what `--for-ci` always runs. */
 export const BUDGETS = {
-  quick: 290,
+  quick: 260,
   heavy: 3800,
-  install: 900,
-  real: 7000,
+  install: 600,
+  real: 4600,
   hosts: 3000,
-  slow: 26_000,
+  slow: 22_000,
   required: 1000,
 }
 /** The most that one suite of the lane `quick` may cost. */
