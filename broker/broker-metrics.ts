@@ -71,6 +71,7 @@ export function symptomsOf({
     recent: refusals.recent(),
     expired: expiredArrivals.deleted(),
     damage: { repairs: reports.repairs(), unrepaired: reports.unrepaired() },
+    removed: replicas.incomplete.reports(),
     heap: heapUse(),
     state: limits
       .all()

@@ -37,7 +37,7 @@ import { endpointOf, peerEndpointOf, withFormerEndpoint } from './metadata/endpo
 import { followDynamicSettings } from './metadata/follow-settings.ts'
 import { keepMetadata } from './metadata/kept-metadata.ts'
 import type { BrokerRegistration, Endpoint, MetadataImage, TopicImage } from './metadata/image.ts'
-import { countToHandOver, soleReplicas } from './metadata/led-partitions.ts'
+import { countToHandOver, soleReplicas, topicIdIfInSync } from './metadata/led-partitions.ts'
 import { nodeOf, placeOf } from './metadata/nodes.ts'
 import { reportSilence } from './metadata/quorum-silence.ts'
 import type { Registration } from './metadata/registration.ts'
@@ -408,6 +408,7 @@ export class BrokerServer {
       knowsTopic: (topicId) => metadata.image.topicNames.has(topicId),
       soleReplicas: () => soleReplicas(metadata.image, config.brokerId),
       replicasOf: ({ topic, partition }) => metadata.image.topics.get(topic)?.partitions[partition]?.replicas,
+      topicIdIfInSync: (at) => topicIdIfInSync(metadata.image, config.brokerId, at),
       files: this.#stalls.files,
       ...(surroundings && {
         lock: surroundings.lock,

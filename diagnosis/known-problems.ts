@@ -201,6 +201,21 @@ const ENTRIES = {
     why: 'no other replica has delivered these records. Consumers and new replicas stop there with CORRUPT_MESSAGE.',
     cure: () => say('follow docs/runbooks/damaged-records.md'),
   },
+  'records-lost': {
+    severity: 'critical',
+    cause: 'their files were removed from all replicas.',
+    why: 'consumers continue after these offsets.',
+    cure: () =>
+      say(
+        'restore the records from the bucket, or produce them again: docs/runbooks/removed-files.md#records-are-lost',
+      ),
+  },
+  'replica-incomplete': {
+    severity: 'warning',
+    cause: 'files were removed from a log directory.',
+    why: 'these records have one copy less.',
+    cure: () => say('follow docs/runbooks/removed-files.md'),
+  },
   'disk-damages': {
     severity: 'warning',
     cause: 'the disk or the memory damaged records after they were written.',
@@ -599,10 +614,10 @@ const ENTRIES = {
   'stray-logs': {
     severity: 'notice',
     cause:
-      'a topic was deleted or a replica was moved while the broker was down, or the metadata was restored from before the topic existed.',
-    why: 'stray logs take disk space until you delete them. Retention does not apply, and no client can read them.',
+      'a topic was deleted or a replica was moved while the broker was down, the metadata was restored from before the topic existed, or files were removed from the folder.',
+    why: 'stray logs take disk space, and no client can read them. But one may hold the last copy of its records.',
     cure: (on) =>
-      cure`find the *-stray folders, and delete the ones whose records you do not need: [[${on} "sudo find /home/kafka -name '*-stray'"]]`,
+      cure`keep the *-stray folders until you have checked them as docs/runbooks/removed-files.md#stray-folders says. To list them: [[${on} "sudo find /home/kafka -name '*-stray'"]]`,
   },
   'logrotate-missing': {
     severity: 'notice',

@@ -39,7 +39,7 @@ export function fitted(
 /** A log from an old copy of its disk may begin before the manifest. The removed segments then count again, if they are still there. */
 export function reachingBack(manifest: Manifest, { log }: Source): Manifest {
   const { startOffset, endOffset } = manifest
-  if (log.logStartOffset >= startOffset || log.hasLostStart) return manifest
+  if (log.logStartOffset >= startOffset || log.hasLostStart || !log.missing.isEmpty) return manifest
   const { log: whole, gaps } = partOf(editionsOf(manifest).at(-1)!, log.logStartOffset, endOffset)
   return gaps.every(([, upTo]) => upTo <= whole.startOffset) ? { ...manifest, ...whole } : manifest
 }

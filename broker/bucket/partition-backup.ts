@@ -169,6 +169,7 @@ export class PartitionBackup implements Chore {
       log.localStartOffset,
       log.compactedUpTo,
       log.dataKeys,
+      log.missing.end,
       this.#isLeftOut,
       configs,
       revision,
@@ -226,6 +227,7 @@ export class PartitionBackup implements Chore {
     const former = reachingBack(continued({ ...(found ?? this.#first(nowMs)), ...this.#claimant }), source)
     this.#wasLeftOut = this.#isLeftOut
     if (this.#wasLeftOut) return this.#stamped(emptied(former, nowMs))
+    this.#mustHaveRecordsAfter(former)
     const byEpochs = forkOf(former, source.log)
     const isOwn = former.sequence === this.manifest?.sequence && !this.#isInDoubt
     const { fork, isSure } = isOwn ? { fork: byEpochs, isSure: true } : forkByBytes(former, source, byEpochs)
@@ -237,6 +239,15 @@ export class PartitionBackup implements Chore {
         'the bucket has records that this leader lacks: they are set aside',
       )
     return this.#stamped(next)
+  }
+
+  /** Another replica may still have the records that this log lacks, so the bucket must not go on without them. */
+  #mustHaveRecordsAfter({ endOffset }: Manifest): void {
+    const { missing } = this.#options.source().log
+    if (missing.end > endOffset && !this.#options.isFinal)
+      throw new BucketError(
+        `the backup waits for records before offset ${missing.end}, whose files were removed`,
+      )
   }
 
   /** The sequence begins with the time, so that no key comes again after somebody has deleted a manifest. */
@@ -340,6 +351,7 @@ export class PartitionBackup implements Chore {
   #nextUpload(manifest: Manifest): Upload | undefined {
     const { source, clock } = this.#options
     if (this.#wasLeftOut || this.#isInDoubt || !this.#goesOn(PRESENT_COPY, manifest)) return undefined
+    this.#mustHaveRecordsAfter(manifest)
     const upload = nextUpload(manifest, source(), this.#isTailDue)
     const { offset = 0, sinceMs = Infinity } = this.#damage ?? {}
     const isLasting = clock.monotonicMs() - sinceMs >= REPAIR_MS
@@ -373,7 +385,7 @@ export class PartitionBackup implements Chore {
     const { copy, upload } = await this.#plan(() => {
       const { log } = source()
       const begun = this.#newCopy
-      if (log.hasTieredRecords) {
+      if (log.hasTieredRecords || !log.missing.isEmpty) {
         claim.discard(begun?.segments ?? [])
         this.#newCopy = undefined
         throw new Error('records have left the disk during a new copy')
@@ -417,7 +429,7 @@ export class PartitionBackup implements Chore {
     const source = this.#options.source()
     const { log } = source
     const { clock } = this.#options
-    if (this.#wasLeftOut || log.logStartOffset < log.firstSegmentOffset) return false
+    if (this.#wasLeftOut || !log.missing.isEmpty || log.logStartOffset < log.firstSegmentOffset) return false
     const ageMs = Math.abs(clock.now() - manifest.copiedMs)
     const floor = asWrittenFrom(source)
     return (

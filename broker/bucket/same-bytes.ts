@@ -14,7 +14,8 @@ type Verdict = 'same' | 'other' | 'compacted' | 'unknown'
 export function compare({ lastBatch }: BucketSegment, source: Source): Verdict {
   const { log, segments } = source
   const [offset = -1, crc] = lastBatch ?? []
-  if (offset < segments[0]!.baseOffset || offset >= log.logEndOffset) return 'unknown'
+  if (offset < segments[0]!.baseOffset || offset >= log.logEndOffset || log.missing.at(offset))
+    return 'unknown'
   const segment = segmentFor(segments, offset)
   const batch = segment.scan(segment.positionOf(offset)).nextIntact()
   if (batch?.lastOffset === offset && batch.crc === crc) return 'same'

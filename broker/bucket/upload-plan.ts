@@ -78,7 +78,7 @@ export function uploadFrom(
  */
 export function asWrittenFrom({ log, segments }: Source): number {
   const first = segments.at(isCompacted(log) ? -1 : 0)!
-  return Math.max(first.baseOffset, log.compactedUpTo, log.removedUpTo)
+  return Math.max(first.baseOffset, log.compactedUpTo, log.removedUpTo, log.missing.end)
 }
 
 /** Whether compaction has removed so much that a new copy should replace all segments. */

@@ -274,6 +274,9 @@ function found(partitionIndex: number, { read, preferredReadReplica }: Partition
     preferredReadReplica,
     records,
     removedUpTo,
+    missingUpTo: read.missing?.to,
+    missingEpoch: read.missing?.epoch,
+    isLossProven: read.missing?.isProven,
   }
 }
 

@@ -19,7 +19,7 @@
  *                                         the ISR rather than another: records may be lost
  *
  * A broker that is short of disk space refuses the records of clients. So it leads a partition only if no other replica
- * can.
+ * can. Among the rest, a replica that lacks earlier records (`incomplete_replicas`) leads only if no intact one can.
  *
  * Brokers whose disks stall leave the ISR, but only if `min.insync.replicas` others stay. Otherwise clients that wait
  * would be refused instead.
@@ -37,7 +37,7 @@ import type {
   TopicImage,
 } from './image.ts'
 import type { PartitionState } from './keys.ts'
-import { hasReplica } from './unavailable-replicas.ts'
+import { hasReplica, isIncomplete } from './unavailable-replicas.ts'
 
 export interface Decision {
   readonly topic: string
@@ -114,11 +114,34 @@ function isSettled(image: MetadataImage, topicId: string, partition: PartitionIm
 export function decidePreferred(image: MetadataImage, partitions?: Iterable<TopicPartition>): Decision[] {
   return chosen(image, partitions).flatMap(([{ name, id }, expected]) => {
     const preferred = expected.replicas[0]!
-    const broker = replicasOf(image, id, expected).broker(preferred)
-    const isHere = expected.isr.includes(preferred) && isCurrent(broker, expected)
-    const ready = isHere && !broker?.shuttingDown && !broker?.shortOfSpace && !broker?.stalled
+    const ready = canTakeOver(image, id, expected, preferred)
     return decision(name, expected, ready ? withLeader(expected, preferred, expected.isr) : expected)
   })
+}
+
+/** Returns the changes that take leaderships from incomplete replicas, where an intact one can lead. */
+export function decideIntact(image: MetadataImage): Decision[] {
+  const incomplete = [...image.brokers.values()].flatMap(({ id: broker, incompleteReplicas = [] }) =>
+    [...incompleteReplicas].flatMap(([topicId, indexes]) => {
+      const topic = image.topicNames.get(topicId) ?? ''
+      const led = [...indexes].filter(
+        (index) => image.topics.get(topic)?.partitions[index]?.leader === broker,
+      )
+      return led.map((index) => ({ topic, index }))
+    }),
+  )
+  return chosen(image, incomplete).flatMap(([{ name, id }, expected]) => {
+    const next = expected.replicas.find((replica) => canTakeOver(image, id, expected, replica))
+    const isr = expected.isr.filter((member) => isCurrent(image.brokers.get(member), expected))
+    return next === undefined ? [] : decision(name, expected, withLeader(expected, next, isr))
+  })
+}
+
+function canTakeOver(image: MetadataImage, topicId: string, partition: PartitionImage, id: number): boolean {
+  const broker = brokersWithReplica(image, topicId, partition)(id)
+  const isHere = partition.isr.includes(id) && isCurrent(broker, partition)
+  const isUnfit = broker?.shuttingDown || broker?.shortOfSpace || broker?.stalled
+  return isHere && !isUnfit && !isIncomplete(broker, topicId, partition.index)
 }
 
 /**
@@ -170,6 +193,7 @@ interface Replicas {
   readonly broker: BrokerWithReplica
   /** Whether the broker came back without its replica. */
   readonly isMissing: (id: number) => boolean
+  readonly isIntact: (id: number) => boolean
   /** Where the replica's log ended when the broker started, if the broker could not vouch for its logs. */
   readonly logEnd: (id: number) => LogEnd | undefined
 }
@@ -178,13 +202,14 @@ function replicasOf(image: MetadataImage, topicId: string, partition: PartitionI
   return {
     broker: brokersWithReplica(image, topicId, partition),
     isMissing: (id) => image.brokers.get(id)?.missingReplicas.get(topicId)?.has(partition.index) === true,
+    isIntact: (id) => !isIncomplete(image.brokers.get(id), topicId, partition.index),
     logEnd: (id) => image.brokers.get(id)?.logEnds?.get(topicId)?.get(partition.index),
   }
 }
 
 function nextState(
   partition: PartitionImage,
-  { broker, isMissing, logEnd }: Replicas,
+  { broker, isMissing, isIntact, logEnd }: Replicas,
   unclean: boolean,
   minInSyncReplicas = 1,
 ): PartitionState {
@@ -192,7 +217,8 @@ function nextState(
   const alive = replicas.filter((id) => broker(id) !== undefined)
   const staying = alive.filter((id) => !broker(id)?.shuttingDown)
   const withRoom = alive.filter((id) => !broker(id)?.shortOfSpace)
-  const first = (ids: readonly number[]): number => firstOf(replicas, preferably(ids, withRoom))
+  const first = (ids: readonly number[]): number =>
+    firstOf(replicas, preferably(preferably(ids, withRoom), alive.filter(isIntact)))
   // The topic has more partitions than fit into the transaction that created it. This is the partition's first state.
   if (stateRevision === 0)
     return staying.length > 0 ? { leader: first(staying), leaderEpoch: 0, isr: staying } : partition

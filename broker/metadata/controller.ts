@@ -12,7 +12,13 @@ import type { Logger } from '../../common/runtime/logger.ts'
 import { repeat } from '../../common/runtime/repeat.ts'
 import type { Config } from '../config/config.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
-import { decideEach, decidePreferred, type Decision, type TopicPartition } from './controller-decisions.ts'
+import {
+  decideEach,
+  decideIntact,
+  decidePreferred,
+  type Decision,
+  type TopicPartition,
+} from './controller-decisions.ts'
 import { DRAIN_POLL_MS } from './drain-leaders.ts'
 import type { ControllerImage, MetadataImage } from './image.ts'
 import { brokerKey, CONTROLLER_EPOCH_KEY, CONTROLLER_KEY, encodeController } from './keys.ts'
@@ -164,13 +170,14 @@ export class Controller {
     await this.#makePlannedChanges(topics)
   }
 
-  /** Completes reassignments, and elects preferred leaders. A change whose leader is not drained waits for a later round. */
+  /** Completes reassignments, and elects intact and preferred leaders. A change whose leader is not drained waits for a later round. */
   async #makePlannedChanges(topics: Iterable<string> | undefined): Promise<void> {
     const { metadata, config } = this.#options
     const reassigned = decideReassignments(metadata.image, topics)
     const moving = await this.#commitDrained(metadata.image, reassigned)
     if (reassigned.length === MAX_REASSIGNED_AT_ONCE && moving.size === 0) this.#lookAtAll()
     if (moving.size > 0) this.#topics = 'all'
+    const yielding = await this.#commitDrained(metadata.image, decideIntact(metadata.image))
     if (this.#imbalanceIsDue)
       this.#toPrefer = imbalanced(metadata.image, config.get('leader.imbalance.per.broker.percentage'))
     this.#imbalanceIsDue = false
@@ -179,7 +186,7 @@ export class Controller {
       decidePreferred(metadata.image, this.#toPrefer),
     )
     this.#toPrefer = Array.from(electing.keys(), ({ topic, expected: { index } }) => ({ topic, index }))
-    this.#retryLater([...moving.values(), ...electing.values()])
+    this.#retryLater([...moving.values(), ...yielding.values(), ...electing.values()])
   }
 
   /** Resolves to the decisions that must wait, with the reason. */

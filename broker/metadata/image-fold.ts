@@ -429,6 +429,7 @@ function brokerImage(
     ...(shortOfSpace !== undefined && { shortOfSpace }),
     offlineReplicas,
     missingReplicas,
+    ...(value.incompleteReplicas && { incompleteReplicas: value.incompleteReplicas }),
     completeSince: completeSince ?? epoch,
     ...(logEnds !== undefined && { logEnds }),
     ...(value.stalled && { stalled: true }),

@@ -53,6 +53,8 @@ export interface BrokerRegistration {
   readonly offlineReplicas: ReplicaSet
   /** Replicas that were in sync and are gone, because the broker came back with an empty disk. */
   readonly missingReplicas: ReplicaSet
+  /** Replicas that take new records, but lack earlier ones: their files were removed or damaged. */
+  readonly incompleteReplicas?: ReplicaSet
   /**
    * The broker has certainly lost no records since this revision of the metadata: whenever it stopped, it closed its
    * logs cleanly, or the machine kept running. After a start where records may have been lost, this is the

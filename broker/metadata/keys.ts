@@ -3,7 +3,7 @@
  * the others mean what Kafka's users expect.
  *
  * Fields that znodes do not have: `node`, `shutting_down`, `short_of_space`, `stalled`, `offline_replicas`, `missing_replicas`,
- * `complete_since`, `log_ends`, `topic_keys`, `can_drain` and `missing_keys` of a broker; `isr_revision` and `eligible` of a
+ * `incomplete_replicas`, `complete_since`, `log_ends`, `topic_keys`, `can_drain` and `missing_keys` of a broker; `isr_revision` and `eligible` of a
  * partition's state.
  */
 import type { AclResource } from '../../common/protocol/acl-codes.ts'
@@ -122,6 +122,7 @@ export interface BrokerValue extends Pick<
   | 'stalled'
   | 'offlineReplicas'
   | 'missingReplicas'
+  | 'incompleteReplicas'
   | 'logEnds'
   | 'hasTopicKeys'
   | 'canDrain'
@@ -154,6 +155,9 @@ export function encodeBroker(broker: BrokerValue): string {
     ...(broker.stalled && { stalled: true }),
     ...(offlineReplicas.size > 0 ? { offline_replicas: encodeReplicas(offlineReplicas) } : {}),
     ...(missingReplicas.size > 0 ? { missing_replicas: encodeReplicas(missingReplicas) } : {}),
+    ...(broker.incompleteReplicas?.size && {
+      incomplete_replicas: encodeReplicas(broker.incompleteReplicas),
+    }),
     ...(completeSince === undefined ? {} : { complete_since: completeSince }),
     ...(logEnds === undefined || logEnds.size === 0 ? {} : { log_ends: encodeLogEnds(logEnds) }),
     ...(broker.canDrain && { can_drain: true }),
@@ -174,6 +178,9 @@ export function decodeBroker(text: string): BrokerValue {
     ...(value['stalled'] === true && { stalled: true }),
     offlineReplicas: decodeReplicas(value, 'offline_replicas'),
     missingReplicas: decodeReplicas(value, 'missing_replicas'),
+    ...('incomplete_replicas' in value && {
+      incompleteReplicas: decodeReplicas(value, 'incomplete_replicas'),
+    }),
     completeSince: typeof value['complete_since'] === 'number' ? value['complete_since'] : undefined,
     ...(value['log_ends'] === undefined ? {} : { logEnds: decodeLogEnds(value['log_ends']) }),
     ...(value['can_drain'] === true && { canDrain: true }),

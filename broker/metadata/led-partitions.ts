@@ -1,4 +1,5 @@
 /** Counts or lists partitions of an image by their leader and replicas. The canary's partitions do not count. */
+import { holdersOf } from './eligible-replicas.ts'
 import type { BrokerRegistration, MetadataImage, PartitionImage, TopicImage } from './image.ts'
 import { CANARY_TOPIC } from '../../common/canary.ts'
 
@@ -64,6 +65,17 @@ export function soleReplicas(image: MetadataImage, brokerId: number): { topic: s
       .filter(({ isr }) => isr.length === 1 && isr[0] === brokerId)
       .map(({ index }) => ({ topic: name, partition: index })),
   )
+}
+
+/** Returns the id of the topic if the broker's replica of the partition is in sync or eligible. */
+export function topicIdIfInSync(
+  image: MetadataImage,
+  brokerId: number,
+  at: { readonly topic: string; readonly partition: number },
+): string | undefined {
+  const topic = image.topics.get(at.topic)
+  const partition = topic?.partitions[at.partition]
+  return partition && holdersOf(partition).has(brokerId) ? topic.id : undefined
 }
 
 function countAll(image: MetadataImage, condition: (partition: PartitionImage) => boolean): number {

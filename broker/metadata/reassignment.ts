@@ -21,6 +21,7 @@ import type { MetadataImage, PartitionAssignment, PartitionImage, TopicImage } f
 import { encodeTopic, partitionStateKey, type PartitionState, topicKey } from './keys.ts'
 import { whyNotApart } from './nodes.ts'
 import { cannotChange } from './readable-values.ts'
+import { isIncomplete } from './unavailable-replicas.ts'
 
 /**
  * Limit for one image, so that all decisions and the keys of their topics usually fit into one transaction. Two
@@ -40,6 +41,9 @@ export function decideReassignments(image: MetadataImage, topics?: Iterable<stri
       const broker = brokersWithReplica(image, topic.id, expected)
       const isInSync = (id: number): boolean => expected.isr.includes(id) && isCurrent(broker(id), expected)
       if (replicas.length === 0 || !replicas.every(isInSync)) continue
+      // A replica that goes may have the last copy of the records that the others lack.
+      const lacks = (id: number): boolean => isIncomplete(broker(id), topic.id, expected.index)
+      if (replicas.every(lacks) && expected.removingReplicas.some(isInSync)) continue
       const leader = replicas.includes(expected.leader) ? expected.leader : firstToLead(replicas, broker)
       decisions.push({
         topic: topic.name,

@@ -4,6 +4,7 @@
  * stood still), or if another broker removed the key because it could not reach this one.
  */
 import { setMaxListeners } from 'node:events'
+import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '../../common/runtime/clock.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import type { BrokerRegistration, Endpoint, LogEnd, LogEnds, MetadataImage, MissingKey } from './image.ts'
@@ -28,6 +29,7 @@ export interface BrokerIdentity {
   /** As known at the first registration. */
   readonly offlineReplicas?: ReplicaSet
   readonly missingReplicas?: ReplicaSet
+  readonly incompleteReplicas?: ReplicaSet
   /** As known at the first registration. undefined: since that registration. */
   readonly completeSince?: number | undefined
   readonly logEnds?: LogEnds
@@ -66,6 +68,7 @@ export class Registration {
   #missingKeys: readonly MissingKey[] = []
   #offlineReplicas: ReplicaSet
   #missingReplicas: ReplicaSet
+  #incompleteReplicas: ReplicaSet
   #completeSince: number | undefined
   readonly #logEnds: Map<string, Map<number, LogEnd>>
   /** Grows with every change of what the registration should say. */
@@ -77,6 +80,7 @@ export class Registration {
     this.#options = options
     this.#offlineReplicas = options.broker.offlineReplicas ?? NO_REPLICAS
     this.#missingReplicas = options.broker.missingReplicas ?? NO_REPLICAS
+    this.#incompleteReplicas = options.broker.incompleteReplicas ?? NO_REPLICAS
     this.#completeSince = options.broker.completeSince
     this.#logEnds = new Map([...(options.broker.logEnds ?? [])].map(([id, ends]) => [id, new Map(ends)]))
     setMaxListeners(0, this.#closing.signal)
@@ -149,6 +153,13 @@ export class Registration {
    */
   setMissingReplicas(replicas: ReplicaSet): Promise<void> {
     this.#missingReplicas = replicas
+    return this.#publish()
+  }
+
+  /** Publishes which replicas lack earlier records, so that others lead where they can. */
+  setIncompleteReplicas(replicas: ReplicaSet): Promise<void> | undefined {
+    if (isDeepStrictEqual(replicas, this.#incompleteReplicas)) return undefined
+    this.#incompleteReplicas = replicas
     return this.#publish()
   }
 
@@ -334,6 +345,7 @@ export class Registration {
       ...(this.#isStalled && { stalled: true }),
       offlineReplicas: this.#offlineReplicas,
       missingReplicas: this.#missingReplicas,
+      incompleteReplicas: this.#incompleteReplicas,
       completeSince: this.#completeSince,
       logEnds: this.#logEnds,
       hasTopicKeys: true,

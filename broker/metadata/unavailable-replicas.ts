@@ -19,6 +19,15 @@ export function hasReplica(
   return broker !== undefined && broker.offlineReplicas.get(topicId)?.has(index) !== true
 }
 
+/** Whether the broker reports that its replica of the partition lacks earlier records. */
+export function isIncomplete(
+  broker: BrokerRegistration | undefined,
+  topicId: string,
+  index: number,
+): boolean {
+  return broker?.incompleteReplicas?.get(topicId)?.has(index) === true
+}
+
 /** Returns the replicas of the partition that are unavailable: their broker is dead, or their log directory has failed. */
 export function offlineReplicasOf(
   image: MetadataImage,

@@ -7,6 +7,7 @@
  */
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import { withLeader } from '../metadata/controller-decisions.ts'
+import { DRAIN_POLL_MS } from '../metadata/drain-leaders.ts'
 import type { BrokerRegistration } from '../metadata/image.ts'
 import { hasReplica } from '../metadata/unavailable-replicas.ts'
 import type { Peer } from '../network/peer.ts'
@@ -209,10 +210,15 @@ export class BatchRepairs {
    * Makes one of `holders` the leader, if one is in sync and its broker has disk space. From any other, the
    * controller would take the leadership back.
    */
-  async #handOver({ topic, index, isLeader, state }: Partition, holders: readonly number[]): Promise<void> {
+  async #handOver(partition: Partition, holders: readonly number[]): Promise<void> {
+    const { topic, index, isLeader, state } = partition
     const { brokers } = this.#options.metadata.image
     const next = holders.find((id) => state?.isr.includes(id) && !brokers.get(id)?.shortOfSpace)
     if (!isLeader || state === undefined || next === undefined) return
+    for (let waitedMs = 0; !partition.drain(state.leaderEpoch); waitedMs += DRAIN_POLL_MS) {
+      if (waitedMs >= TIMEOUT_MS) return
+      await this.#options.clock.sleep(DRAIN_POLL_MS)
+    }
     try {
       await this.#options.metadata.changePartition(topic, state, withLeader(state, next, state.isr))
     } catch (error) {

@@ -444,6 +444,7 @@ export class FollowerFetcher {
           entry.hasAppended = true
           this.#moveToEnd(entry)
         }
+        if (answer.missingUpTo > 0) await partition.skipMissing(answer, leaderEpoch)
         await partition.followLeader(answer, leaderEpoch)
         entry.isInSync = partition.log.logEndOffset >= answer.highWatermark
         if (entry.isInSync) this.#syncIfAdded(entry, true)

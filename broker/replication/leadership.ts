@@ -34,6 +34,8 @@ export interface PartitionMetadata extends BrokerLiveness {
    * this broker registered after a power cut. Returns undefined if it registered none.
    */
   logIsCut?(topicId: string, index: number): Promise<void> | undefined
+  /** Called when a log has skipped records. Resolves once the quorum knows that. */
+  logIsIncomplete?(): Promise<void> | undefined
 }
 
 /** A follower that fetches, as its request names it. */

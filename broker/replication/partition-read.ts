@@ -61,6 +61,8 @@ export interface FetchedRecords {
   readonly abortedTransactions: readonly AbortedTransaction[] | undefined
   /** Set if there are no records because they must come from the disk, the bucket or another replica first. */
   readonly cold: ColdReadError | BucketLoad | RepairWait | undefined
+  /** For another broker: this replica lacks the records up to `to`, the last of which has `epoch`. */
+  readonly missing?: { readonly to: number; readonly epoch: number; readonly isProven: boolean }
 }
 
 /** Offset where a reader reaches the end. */
@@ -80,7 +82,8 @@ export function checkPosition(
   if (lastFetchedEpoch !== -1) {
     const end = log.endOffsetForEpoch(lastFetchedEpoch)
     if (end.epoch === -1) throw unknownEpoch(log, lastFetchedEpoch)
-    if (end.epoch < lastFetchedEpoch || end.endOffset < offset) return end
+    const cannotTell = log.hasLostEpochs && log.missing.at(offset - 1) !== undefined
+    if (!cannotTell && (end.epoch < lastFetchedEpoch || end.endOffset < offset)) return end
   }
   if (offset < log.logStartOffset || offset > log.logEndOffset) throw outOfRange(log, offset)
   return undefined
@@ -165,10 +168,28 @@ export function readLog(
     logStartOffset: log.logStartOffset,
     readableEnd: upTo,
     divergingEpoch,
-    removedUpTo: parted === undefined && replica !== undefined ? removedAfter(log, offset) : undefined,
+    removedUpTo:
+      parted === undefined && (replica || request.wantsSealed) ? removedAfter(log, offset) : undefined,
     abortedTransactions: readCommitted ? aborted : undefined,
     cold: isCold ? found : undefined,
   }
+}
+
+/**
+ * Answers a broker that asks for missing records, and returns undefined for other requests. Throws KAFKA_STORAGE_ERROR
+ * to a consumer that must wait for them.
+ */
+export function readMissing(log: PartitionLog, request: PartitionFetch): FetchedRecords | undefined {
+  const { offset, replica, wantsSealed, readCommitted } = request
+  const range = log.missing.at(offset)
+  // The bucket probably has them.
+  if (range?.isProven === false && offset < log.localStartOffset) return undefined
+  if (replica === undefined && !wantsSealed) {
+    // The marker of a transaction may be among later missing records.
+    log.missing.mustHave(offset, readCommitted ? Infinity : offset)
+    return range && readLog(log, { ...request, offset: range.to }, undefined)
+  }
+  return range && { ...readNothing(log), missing: { ...range, epoch: log.epochAt(range.to - 1) } }
 }
 
 /** Like `readLog`, for an offset before the local start. Throws OFFSET_MOVED_TO_TIERED_STORAGE to a follower. */

@@ -33,6 +33,8 @@ import {
   type PartitionFetch,
   readableEnd,
   readLog,
+  readMissing,
+  readNothing,
   readTiered,
 } from './partition-read.ts'
 import { NO_BUCKET, type TieredRecords } from './tiered-records.ts'
@@ -230,6 +232,10 @@ export class Partition {
     this.#takeOver = this.#lead(state)
     try {
       await this.#takeOver
+    } catch (error) {
+      // The state counts as not applied, so it is tried again.
+      this.resign()
+      throw error
     } finally {
       this.#takeOver = undefined
     }
@@ -302,6 +308,9 @@ export class Partition {
     this.#role = 'none'
     this.#endLeadership()
     await this.#writes.settled()
+    // No in-sync replica has more. The lost offsets are not used again, because consumers may have committed them.
+    if (this.log.formerEnd > this.log.logEndOffset) await this.log.skipTo(this.log.formerEnd, -1, true)
+    this.log.formerEnd = 0
     this.log.assignEpoch(state.leaderEpoch, this.log.logEndOffset)
     this.#leadership = new Leadership(state, {
       ...this.#options,
@@ -485,9 +494,16 @@ export class Partition {
    * broker does not lead, or if the follower has no replica of this partition.
    */
   fetch(request: PartitionFetch): FetchedRecords {
+    if (request.wantsSealed && request.offset < this.log.logStartOffset)
+      return {
+        ...readNothing(this.log),
+        missing: { to: this.log.logStartOffset, epoch: -1, isProven: false },
+      }
     const divergingEpoch = this.#checkPosition(request)
     if (divergingEpoch === undefined && request.replica !== undefined)
       this.#recordFetch(request.replica, request)
+    const missing = this.log.missing.isEmpty || divergingEpoch ? undefined : readMissing(this.log, request)
+    if (missing !== undefined) return missing
     if (request.offset < this.log.localStartOffset && divergingEpoch === undefined)
       return readTiered(this, request)
     return readLog(this.log, request, divergingEpoch, this.#state?.isr)
@@ -537,6 +553,17 @@ export class Partition {
     return true
   }
 
+  /** Goes on after records that the leader lacks. This replica then lacks them too, and looks for them like the leader. */
+  async skipMissing(
+    leader: { missingUpTo: number; missingEpoch: number; isLossProven: boolean },
+    leaderEpoch: number,
+  ): Promise<void> {
+    if (this.#takeOver !== undefined) await this.#takenOver()
+    if (!this.#isFollowerIn(leaderEpoch)) return
+    await this.#writes.track(this.log.skipTo(leader.missingUpTo, leader.missingEpoch, leader.isLossProven))
+    await this.#options.metadata.logIsIncomplete?.()
+  }
+
   /** Takes over the leader's high watermark and log start offset, up to the end of this log. */
   async followLeader(
     leader: { highWatermark: number; logStartOffset: number },
@@ -544,6 +571,7 @@ export class Partition {
   ): Promise<void> {
     if (this.#takeOver !== undefined) await this.#takenOver()
     if (!this.#isFollowerIn(leaderEpoch)) return
+    this.log.formerEnd = 0
     this.#raiseHighWatermark(Math.min(leader.highWatermark, this.log.logEndOffset))
     const start = Math.min(leader.logStartOffset, this.log.logEndOffset)
     if (start > this.log.logStartOffset) await this.#writes.track(this.log.raiseLogStartOffset(start))

@@ -36,6 +36,7 @@ import type { LogManager } from '../storage/directories/log-manager.ts'
 import { BatchRepairs } from './batch-repairs.ts'
 import { ChangedPartitions } from './changed-partitions.ts'
 import { Fetchers } from './fetchers.ts'
+import { IncompleteReplicas } from './incomplete-replicas.ts'
 import type { PartitionMetadata } from './leadership.ts'
 import { OfflineReplicas, MissingReplicas } from './unavailable-replicas.ts'
 import { FailureDetector } from './failure-detector.ts'
@@ -99,6 +100,7 @@ export class ReplicaManager {
   readonly #partitionMetadata: PartitionMetadata
   readonly #failureDetector: FailureDetector
   readonly repairs: BatchRepairs
+  readonly incomplete: IncompleteReplicas
   readonly pause = new AcknowledgementPause()
   #unsubscribe: () => void = () => {}
   readonly #stopListening: () => void
@@ -141,6 +143,12 @@ export class ReplicaManager {
       clock,
       logger: this.#logger,
     })
+    this.incomplete = new IncompleteReplicas({
+      ...options,
+      partition: (topic, index) => this.partition(topic, index),
+      damage: this.repairs.reports,
+      logger: this.#logger,
+    })
     this.#fetchers = new Fetchers({ ...options, logger: this.#logger })
     this.#changedPartitions = new ChangedPartitions({
       image: () => metadata.image,
@@ -169,7 +177,10 @@ export class ReplicaManager {
       logger: this.#logger,
     })
     this.#stopListening = logs.onOffline((loss) => this.#directoryFailed(loss))
-    this.#partitionMetadata = partitionMetadata(metadata, () => this.#failureDetector)
+    this.#partitionMetadata = {
+      ...partitionMetadata(metadata, () => this.#failureDetector),
+      logIsIncomplete: () => this.incomplete.publish(),
+    }
   }
 
   /**
@@ -200,6 +211,7 @@ export class ReplicaManager {
       }
     }
     this.#cancelTimers.push(
+      this.incomplete.start(),
       repeat(
         clock,
         () => REPAIR_RETRY_MS,
@@ -636,10 +648,14 @@ export class ReplicaManager {
    * Finds the replicas that the quorum assigns to this broker but that it does not have. Called before the
    * broker registers.
    */
-  unavailableReplicas(): { readonly offlineReplicas: ReplicaSet; readonly missingReplicas: ReplicaSet } {
+  unavailableReplicas(): Record<'offlineReplicas' | 'missingReplicas' | 'incompleteReplicas', ReplicaSet> {
     const { image } = this.#options.metadata
     const offlineReplicas = this.#offline.lookFor(image)
-    return { offlineReplicas, missingReplicas: this.#missing.lookFor(image, offlineReplicas) }
+    return {
+      offlineReplicas,
+      missingReplicas: this.#missing.lookFor(image, offlineReplicas),
+      incompleteReplicas: this.incomplete.all,
+    }
   }
 
   #announce(partition: Partition): void {

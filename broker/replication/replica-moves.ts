@@ -204,6 +204,11 @@ async function copyPiece(
   await log.readAhead(copy.logEndOffset, PIECE_BYTES)
   if (await align(log, copy)) return false
   if (copy.logEndOffset === log.logEndOffset) return true
+  const missing = log.missing.at(copy.logEndOffset)
+  if (missing !== undefined) {
+    await copy.skipTo(missing.to, log.epochAt(missing.to - 1), missing.isProven)
+    return false
+  }
   const { logEndOffset: upTo } = log
   const read = log.read(copy.logEndOffset, PIECE_BYTES, { upTo, minOneBatch: true })
   const records = Buffer.isBuffer(read.records) ? read.records : Buffer.concat(read.records)

@@ -26,6 +26,8 @@ export interface TieredRecords {
   ): Promise<FoundRecord | undefined>
   /** The offset up to which replicas may give up their segments. Undefined if there is none, or if it is not known. */
   tieredEnd(partition: Partition): number | undefined
+  /** Asks the bucket up to which offset it has all records of the replica. */
+  uploadedEnd(partition: Partition): Promise<number>
   /** Resolves to a place at which a follower can begin its log. */
   pastOf(partition: Partition, atOrAfter: number): Promise<TieredPast>
 }
@@ -45,6 +47,7 @@ export const NO_BUCKET: TieredRecords = {
   read: refuse,
   find: refuse,
   pastOf: refuse,
+  uploadedEnd: async () => 0,
   tieredEnd: () => undefined,
 }
 

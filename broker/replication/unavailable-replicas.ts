@@ -144,7 +144,7 @@ export class MissingReplicas {
 }
 
 /** A set of replicas by topic id, as in a broker's registration (metadata/unavailable-replicas.ts). */
-class ReplicasByTopic {
+export class ReplicasByTopic {
   readonly #indexes = new Map<string, Set<number>>()
 
   add(topicId: string, index: number): void {

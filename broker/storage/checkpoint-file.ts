@@ -4,6 +4,7 @@
  *
  *   recovery-point-offset-checkpoint, log-start-offset-checkpoint, replication-offset-checkpoint,
  *   cleaner-offset-checkpoint: topic partition offset
+ *   partition-checkpoint: topic partition topicId localStartOffset (-1 if it is not known)
  *   leader-epoch-checkpoint: epoch startOffset
  *   removal-checkpoint, tiered-start-checkpoint: offset
  *   scrub-checkpoint: startedMs topic-partition offset
@@ -57,11 +58,22 @@ export function readOffsets(
   path: string,
   onDamage: (error: CorruptCheckpointError) => void = () => {},
 ): Map<string, number> {
+  return readByPartition(files, path, 1, ([offset]) => checkpointNumber(offset!, path), onDamage)
+}
+
+/** Like `readOffsets`, for entries with `fieldCount` fields after the topic and the partition. */
+export function readByPartition<T>(
+  files: Files,
+  path: string,
+  fieldCount: number,
+  parse: (fields: string[]) => T,
+  onDamage: (error: CorruptCheckpointError) => void = () => {},
+): Map<string, T> {
   try {
     return new Map(
-      readCheckpoint(files, path, 3).map(([topic, partition, offset]) => [
+      readCheckpoint(files, path, 2 + fieldCount).map(([topic, partition, ...fields]) => [
         partitionDirectoryName(topic!, checkpointNumber(partition!, path)),
-        checkpointNumber(offset!, path),
+        parse(fields),
       ]),
     )
   } catch (error) {

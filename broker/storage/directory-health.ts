@@ -8,12 +8,12 @@
  *             appended to it until the broker is started again. Final, and the only state with an end to itself.
  *
  * A write without space does no harm if the file is restored to its old state. `failedWrite` handles such errors, and
- * the write can be retried. All other errors go to `failure`. Too many open files say nothing about the directory:
- * the request is refused and can be retried, too.
+ * the write can be retried. All other errors go to `failure`. Too many open files, or a segment that somebody has
+ * removed, say nothing about the directory: the request is refused and can be retried, too.
  */
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
-import { isNoSpace, isOutOfDescriptors } from './files.ts'
+import { isAbsent, isNoSpace, isOutOfDescriptors } from './files.ts'
 
 export interface MeasuredSpace {
   readonly totalBytes: number
@@ -100,7 +100,7 @@ export class DirectoryHealth {
    * others take the directory offline.
    */
   failure(file: string, error: unknown): Error {
-    return isOutOfDescriptors(error) ? withoutDescriptors(file, error) : this.broken(file, error)
+    return cannotOpen(error) ? notOpened(file, error) : this.broken(file, error)
   }
 
   /** Like `failure`, for a change that stopped halfway. Too many open files then take the directory offline, too. */
@@ -122,14 +122,13 @@ export class DirectoryHealth {
    * offline, and so does an error of `undo`.
    */
   failedWrite(file: string, error: unknown, undo: () => void = () => {}): Error {
-    const lacksDescriptors = isOutOfDescriptors(error)
-    if (!lacksDescriptors && !isNoSpace(error)) return this.failure(file, error)
+    if (!cannotOpen(error) && !isNoSpace(error)) return this.failure(file, error)
     try {
       undo()
     } catch (failure) {
       return this.broken(file, failure)
     }
-    if (lacksDescriptors) return withoutDescriptors(file, error)
+    if (cannotOpen(error)) return notOpened(file, error)
     this.#full ??= `${this.path} is full: ${file}: ${(error as Error).message}; nothing was appended`
     return new KafkaError('KAFKA_STORAGE_ERROR', this.#full)
   }
@@ -144,8 +143,16 @@ export class DirectoryHealth {
   }
 }
 
-function withoutDescriptors(file: string, cause: unknown): KafkaError {
-  const reason = 'too many files and connections are open (ulimit -n, LimitNOFILE)'
+/** Whether a file could not be opened although the disk is fine. */
+export function cannotOpen(error: unknown): boolean {
+  const { path = '' } = error as NodeJS.ErrnoException
+  return isOutOfDescriptors(error) || (isAbsent(error) && /\d{20}\.(log|\w*index)$/.test(path))
+}
+
+function notOpened(file: string, cause: unknown): KafkaError {
+  const reason = isAbsent(cause)
+    ? 'a file of the segment was removed'
+    : 'too many files and connections are open (ulimit -n, LimitNOFILE)'
   return Object.assign(new KafkaError('KAFKA_STORAGE_ERROR', `${file} cannot be opened: ${reason}`), {
     cause,
   })

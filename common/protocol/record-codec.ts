@@ -73,7 +73,7 @@ export function withHeader(batch: Buffer, records: RecordsSummary, options: Batc
   writer.int8(2)
   writer.uint32(0)
   writer.int16(codec | (options.isTransactional ? 0x10 : 0) | (options.isControl ? 0x20 : 0))
-  writer.int32(recordCount - 1)
+  writer.int32(Math.max(0, recordCount - 1))
   writer.int64(baseTimestamp)
   writer.int64(maxTimestamp)
   writer.int64(options.producerId ?? -1)

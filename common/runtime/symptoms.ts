@@ -105,6 +105,24 @@ export interface UnrepairedDamage {
   readonly holders?: readonly number[]
 }
 
+/** Records whose files somebody has removed from a replica. */
+export interface RemovedRecords {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  /** The first offset after them. */
+  readonly endOffset: number
+  /**
+   * `copying`: from one of `brokers`. `no-space`: `brokers` have them, but a disk is too full for the copy. `waiting`:
+   * `brokers` may have them, and have not answered. `lost`: no replica has them.
+   */
+  readonly state: 'copying' | 'no-space' | 'waiting' | 'lost'
+  readonly brokers: readonly number[]
+  /** What consumers do at these offsets, if this replica leads. */
+  readonly consumers?: 'wait' | 'skip'
+  readonly isCompacted: boolean
+}
+
 export interface Symptoms {
   readonly broker: number
   readonly uptimeMs: number
@@ -119,6 +137,7 @@ export interface Symptoms {
     readonly repairs: readonly DiskRepairs[]
     readonly unrepaired: readonly UnrepairedDamage[]
   }
+  readonly removed?: readonly RemovedRecords[]
   readonly heap: HeapUse
   readonly state: readonly StateReport[]
   readonly errors: readonly RecentError[]

@@ -6,6 +6,7 @@ import type { Finding } from '../../diagnosis/finding.ts'
 import { expiryProblems } from '../../diagnosis/expiry-problems.ts'
 import { quotaProblems } from '../../diagnosis/quota-problems.ts'
 import { damageProblems } from '../../diagnosis/damage-problems.ts'
+import { removalProblems } from '../../diagnosis/removal-problems.ts'
 import { heapProblems } from '../../diagnosis/heap-problems.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { errorAndUserOf, refusalProblems } from '../../diagnosis/refusal-problems.ts'
@@ -25,7 +26,14 @@ import { type ErrorLine, RECENT_ERROR_MS } from '../../diagnosis/evidence.ts'
 
 const SYMPTOMS_EVERY_MS = 5_000
 /** These kinds come from the reports of all brokers together. */
-const OF_ALL_BROKERS = ['clients-refused', 'clients-throttled', 'records-expired', 'state-nearly-full']
+const OF_ALL_BROKERS = [
+  'clients-refused',
+  'clients-throttled',
+  'records-expired',
+  'records-lost',
+  'replica-incomplete',
+  'state-nearly-full',
+]
 
 /** Consoles of different releases read this, so fields may only be added. */
 interface ClientsReport {
@@ -90,6 +98,7 @@ export class ClientWatch implements Check {
       ...refusalProblems(symptoms, place, { isManaged }),
       ...quotaProblems(symptoms, this.#target),
       ...expiryProblems(symptoms, this.#target),
+      ...removalProblems(symptoms),
       ...damageProblems(symptoms, nodes, this.#target),
       ...heapProblems(symptoms, nodes, place, this.#target),
       ...topicProblems([...picture.topics.values()], nodes.length, this.#target),

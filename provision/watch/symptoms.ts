@@ -6,6 +6,7 @@ import type { Refused, Symptoms } from '../../common/runtime/symptoms.ts'
 import { expiryProblems } from '../../diagnosis/expiry-problems.ts'
 import { quotaProblems } from '../../diagnosis/quota-problems.ts'
 import { damageProblems } from '../../diagnosis/damage-problems.ts'
+import { removalProblems } from '../../diagnosis/removal-problems.ts'
 import { heapProblems } from '../../diagnosis/heap-problems.ts'
 import type { NamedNode, Problem } from '../../diagnosis/known-problems.ts'
 import type { Place } from '../../diagnosis/places.ts'
@@ -46,6 +47,7 @@ export function symptomProblems(facts: SymptomFacts, nodes: readonly NamedNode[]
     ...quotaProblems(symptoms, facts),
     ...expiryProblems(symptoms, facts),
     ...unreported(facts),
+    ...removalProblems(symptoms),
     ...damageProblems(symptoms, nodes, facts),
     ...heapProblems(symptoms, nodes, place, facts),
     ...topicProblems(topics, nodes.length, facts),

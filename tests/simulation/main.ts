@@ -1,5 +1,5 @@
 /**
- * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--processes B] [--work W] [--faults F] [--durable] [--bucket] [--rot] [--mistakes] [--mirror] [--story] [--plant BUG]`
+ * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--processes B] [--work W] [--faults F] [--durable] [--bucket] [--rot] [--mistakes] [--mirror] [--removals] [--story] [--plant BUG]`
  * runs simulations with the seeds N, N+1, … The exit code is 1 if a run found a violation. The last line of the output
  * is then a command that repeats the first such run exactly.
  */
@@ -11,6 +11,7 @@ import { Watchdog } from './watchdog.ts'
 import { WORK, type Work } from './topics.ts'
 import { MistakesRun } from './backup/mistakes-run.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
+import { RemovalsRun } from './removals/removals-run.ts'
 
 interface Options {
   readonly seed: number
@@ -26,6 +27,7 @@ interface Options {
   readonly rot?: boolean
   readonly mistakes?: boolean
   readonly mirror?: boolean
+  readonly removals?: boolean
   readonly story?: boolean
   readonly plant?: string
 }
@@ -73,6 +75,7 @@ const program = new Command('npm run sim --')
     'run transfers with an operator who errs, and restore the bucket; takes only seeds and a plant',
   )
   .option('--mirror', 'move transfers to a second cluster by a mirror; takes only seeds and a plant')
+  .option('--removals', 'remove files from log directories by hand; takes only seeds and a plant')
   .option('--story', 'print all that happened, also of runs that are fine')
   .parse()
 
@@ -106,7 +109,7 @@ for (
   runs += 1
   watchdog.begin(seed)
   const { seconds, partitions, processes, work, faults, plant } = options
-  const Run = options.mirror ? MirrorRun : options.mistakes && MistakesRun
+  const Run = options.mirror ? MirrorRun : options.removals ? RemovalsRun : options.mistakes && MistakesRun
   const simulation = Run
     ? new Run(seed, PLANTS[plant ?? ''])
     : new Simulation({
@@ -132,7 +135,7 @@ if (failed.length > 0) {
   const several = processes === 1 ? '' : ` --processes ${processes}`
   const only = faults === undefined ? '' : ` --faults '${faults.join()}'`
   const durable = options.durable === true ? ' --durable' : ''
-  const bucket = (['mirror', 'mistakes', 'bucket', 'rot'] as const)
+  const bucket = (['mirror', 'removals', 'mistakes', 'bucket', 'rot'] as const)
     .map((kind) => (options[kind] ? ` --${kind}` : ''))
     .join('')
   const busy = work === undefined ? '' : ` --work ${work.join()}`

@@ -226,7 +226,7 @@ export class SimulatedDisk {
     }
   }
 
-  /** Replaces the disk of `directory` by an empty one. */
+  /** Removes a file, or a directory with all that it has. */
   wipe(directory: string): void {
     this.#remove(directory)
   }
@@ -336,7 +336,7 @@ export class SimulatedDisk {
   #opened(file: string, create: boolean): Content {
     const found = this.#names.get(file)
     if (found !== undefined) return found
-    if (!create) throw failure('ENOENT', file)
+    if (!create || !this.#directories.has(parentOf(file))) throw failure('ENOENT', file)
     this.#mustHaveRoomFor(file)
     const content = new Content()
     this.#names.set(file, content)
@@ -470,5 +470,5 @@ export class SimulatedDisk {
 
 /** An error like those of node:fs. */
 function failure(code: string, name: string): Error {
-  return Object.assign(new Error(`${code}: '${name}'`), { code })
+  return Object.assign(new Error(`${code}: '${name}'`), { code, path: name })
 }

@@ -15,6 +15,7 @@ export class Story {
   readonly #digest = createHash('sha256')
   /** Broken promises, and errors that no fault excuses. */
   readonly violations: string[] = []
+  onLog = (_message: string, _fields: object): void => {}
 
   constructor(world: World) {
     this.#world = world
@@ -52,6 +53,7 @@ export class Story {
     const log = (level: string) => (given: object, message: string) => {
       const all = { ...fields, ...given }
       heard(message, all)
+      this.onLog(message, all)
       this.tell(brokerId, `${level} ${message} ${describe(all)}`)
     }
     return {

@@ -103,7 +103,9 @@ export class TierUpkeep {
       try {
         for (let start = Infinity; downloads(log) && log.hasTieredRecords && log.localStartOffset < start;) {
           start = log.localStartOffset
-          await manifests.use(partition, (manifest) => bringBack(this.#options, log, manifest))
+          await manifests.use(partition, (manifest) =>
+            log.rewrites.run(() => bringBack(this.#options, log, manifest)),
+          )
         }
       } catch (error) {
         if (log.isUsable) onFailure(partition, error as Error)

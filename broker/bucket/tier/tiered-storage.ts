@@ -15,6 +15,7 @@ import type { Backup } from '../backup.ts'
 import { ByteRate } from '../../../common/runtime/byte-rate.ts'
 import type { ChoreOptions } from '../chore.ts'
 import { manifestKey } from '../layout.ts'
+import { forkOf } from '../manifest-changes.ts'
 import { BucketError } from '../object-store.ts'
 import { Manifests } from './manifests.ts'
 import { type BucketAccess, LostObjectError } from './segment-objects.ts'
@@ -148,6 +149,13 @@ export class TieredStorage implements TieredRecords {
   tieredEnd(partition: Partition): number | undefined {
     const manifest = this.#backup?.manifestOf(partition)
     return manifest && tieredEnd(partition.log, manifest)
+  }
+
+  async uploadedEnd(partition: Partition): Promise<number> {
+    const { log } = partition
+    const manifest = await this.#manifests.read(partition)
+    if (manifest === undefined || manifest.startOffset > log.localStartOffset) return 0
+    return log.latestEpoch < 0 ? manifest.endOffset : forkOf(manifest, log)
   }
 
   async pastOf(partition: Partition, atOrAfter: number): Promise<TieredPast> {

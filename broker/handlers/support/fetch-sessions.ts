@@ -48,6 +48,7 @@ export interface ToldPartition {
   readonly errorCode: number
   readonly highWatermark: number
   readonly logStartOffset?: number | undefined
+  readonly missingUpTo?: number | undefined
   readonly divergingEpoch?: object | undefined
   readonly preferredReadReplica?: number | undefined
 }
@@ -331,8 +332,8 @@ function note(
 }
 
 /** Whether the client must act before it can get anything else of this partition. */
-function isTrouble({ errorCode, divergingEpoch, preferredReadReplica }: ToldPartition): boolean {
-  return errorCode !== 0 || divergingEpoch !== undefined || preferredReadReplica !== undefined
+function isTrouble({ errorCode, divergingEpoch, preferredReadReplica, missingUpTo }: ToldPartition): boolean {
+  return errorCode !== 0 || (divergingEpoch ?? preferredReadReplica ?? missingUpTo) !== undefined
 }
 
 /** Returns whether the client does not know this about the partition yet. From now on it counts as known. */

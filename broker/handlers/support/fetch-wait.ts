@@ -69,13 +69,13 @@ function hasNewHighWatermark({ partition, toldHighWatermark }: FetchTarget): boo
 
 /**
  * Returns the reads, or undefined if an outcome must reach the reader at once: an error, a log that diverges from the
- * reader's, or another replica to read from.
+ * reader's, missing records, or another replica to read from.
  */
 function enoughToWaitFor(outcomes: readonly FetchOutcome[]): PartitionRead[] | undefined {
   const reads: PartitionRead[] = []
   for (const outcome of outcomes) {
     if ('error' in outcome || outcome.read.divergingEpoch !== undefined) return undefined
-    if (outcome.preferredReadReplica !== undefined) return undefined
+    if (outcome.preferredReadReplica !== undefined || outcome.read.missing !== undefined) return undefined
     reads.push(outcome)
   }
   return reads

@@ -4,6 +4,7 @@
  * `replica.selector.class` is set.
  */
 import { endpointOf } from '../../metadata/endpoints.ts'
+import { isIncomplete } from '../../metadata/unavailable-replicas.ts'
 import type { Partition } from '../../replication/partition.ts'
 import type { Follower } from '../../replication/isr.ts'
 import type { RequestContext } from '../context.ts'
@@ -20,6 +21,7 @@ export function preferredReplica(
   if (brokers.get(brokerId)?.rack === rackId) return undefined
   const near = partition.followersReadableAt(offset).filter(({ id }) => {
     const broker = brokers.get(id)
+    if (isIncomplete(broker, partition.topicId, partition.index)) return false
     return broker?.rack === rackId && endpointOf(broker, listener, config) !== undefined
   })
   return near.toSorted(byProgress)[0]?.id

@@ -44,7 +44,11 @@ export interface CompactionResult {
  * Rejects with CompactionAbortedError, SegmentsChangedError, UncleanableLogError, CORRUPT_MESSAGE or an error
  * of the file system.
  */
-export async function compact(job: CompactionJob, options: CompactionOptions): Promise<CompactionResult> {
+export function compact(job: CompactionJob, options: CompactionOptions): Promise<CompactionResult> {
+  return job.log.rewrites.run(() => compactNow(job, options))
+}
+
+async function compactNow(job: CompactionJob, options: CompactionOptions): Promise<CompactionResult> {
   for (const segment of job.segments) await checkTransactionIndex(job, segment)
   const newest = await newestOffsets(job, options.map)
   try {

@@ -151,7 +151,7 @@ export class LogCleaner {
   #dirtiest(logs: readonly PartitionLog[]): Candidate | undefined {
     const time = this.#options.clock.timeOfDay()
     const candidates = logs
-      .filter((log) => log.isUsable && !this.#isMoving(log))
+      .filter((log) => log.isUsable && log.missing.isEmpty && !this.#isMoving(log))
       .filter((log) => (this.#pausedUntilMs.get(log) ?? -Infinity) <= this.#options.clock.monotonicMs())
       .flatMap((log) => this.#candidateOf(log, time) ?? [])
       .sort((a, b) => b.range.dirtyRatio - a.range.dirtyRatio)

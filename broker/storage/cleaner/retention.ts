@@ -4,6 +4,7 @@
  * replica decides for itself.
  */
 import { ageMs, type DatedSegment, type PossibleTimes } from './segment-age.ts'
+import type { MissingRanges } from '../log/missing-ranges.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { ExpiredArrivals } from './expired-arrivals.ts'
 import { whenInMemory } from '../cold-reads.ts'
@@ -20,6 +21,7 @@ export interface RetainedLog {
   readonly logStartOffset: number
   readonly logEndOffset: number
   readonly highWatermark: number
+  readonly missing?: MissingRanges
 }
 
 export interface RetentionRules extends PossibleTimes {
@@ -102,8 +104,10 @@ function endOfDue(
 }
 
 function removalOf(log: RetainedLog, first: number, end: number, reason: RetentionReason): Removal {
+  const next = log.segments[end]?.baseOffset ?? log.logEndOffset
   return {
-    beforeOffset: log.segments[end]?.baseOffset ?? log.logEndOffset,
+    // Missing records expire with the segment after them, because their age is not known.
+    beforeOffset: log.missing?.at(next - 1)?.from ?? next,
     segments: end - first,
     bytes: bytesOf(log.segments.slice(first, end)),
     reason,
@@ -141,8 +145,8 @@ export async function afterUpload(_log: PartitionLog, find: () => Removal[]): Pr
 }
 
 export function retainedLog(log: PartitionLog): RetainedLog {
-  const { logStartOffset, logEndOffset, highWatermark } = log
-  return { segments: log.segments(), logStartOffset, logEndOffset, highWatermark }
+  const { logStartOffset, logEndOffset, highWatermark, missing } = log
+  return { segments: log.segments(), logStartOffset, logEndOffset, highWatermark, missing }
 }
 
 export function rulesOf({ topicConfig }: PartitionLog, time: PossibleTimes): RetentionRules | undefined {

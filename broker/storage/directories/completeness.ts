@@ -7,6 +7,7 @@
  *                     this revision, if the machine is still in the boot of that id. Absent while it is not known.
  *
  * A failing disk may lose records and also fail to note it. So the other log directories note it in `failed`.
+ * With `"checkpointed":true`, the directory had the checkpoints that show removed files. It is not complete without them.
  */
 import { readFileSync } from 'node:fs'
 import { type Files, replaceFile } from '../files.ts'
@@ -31,13 +32,19 @@ export class Completeness {
   readonly #bootId: string | undefined
 
   /** Call this when the directory is locked and before it is used. */
-  constructor(o: { files: Files; directory: string; bootId: string | undefined; stoppedCleanly: boolean }) {
+  constructor(o: {
+    files: Files
+    directory: string
+    bootId: string | undefined
+    stoppedCleanly: boolean
+    lacksCheckpoints?: boolean
+  }) {
     this.#files = o.files
     this.#path = `${o.directory}/${COMPLETE_SINCE}`
     this.#bootId = o.bootId
     const last = parse(o.files.readFile(this.#path))
     const isKept = o.stoppedCleanly || (o.bootId !== undefined && last?.bootId === o.bootId)
-    this.#since = isKept ? last?.revision : undefined
+    this.#since = isKept && !(last?.checkpointed && o.lacksCheckpoints) ? last?.revision : undefined
     this.failed = last?.failed ?? []
     // Otherwise a clean stop before the next `confirm` would make the old file valid again.
     if (this.#since === undefined) this.forget()
@@ -76,7 +83,7 @@ export class Completeness {
   }
 
   #write(since: number, failed: readonly string[]): Promise<void> {
-    return replaceFile(this.#files, this.#path, encodeCompleteSince(this.#bootId ?? '', since, failed))
+    return replaceFile(this.#files, this.#path, encodeCompleteSince(this.#bootId ?? '', since, failed, true))
   }
 }
 
@@ -85,21 +92,28 @@ export function encodeCompleteSince(
   bootId: string,
   revision: number,
   failed: readonly string[] = [],
+  checkpointed?: true,
 ): string {
-  return JSON.stringify({ bootId, revision, ...(failed.length > 0 && { failed }) })
+  return JSON.stringify({ bootId, revision, ...(failed.length > 0 && { failed }), checkpointed })
 }
 
 interface Noted {
   readonly bootId: string
   readonly revision: number
   readonly failed: readonly string[]
+  readonly checkpointed: boolean
 }
 
 function parse(content: Buffer | undefined): Noted | undefined {
   try {
-    const { bootId, revision, failed } = JSON.parse(String(content)) as Record<string, unknown>
+    const { bootId, revision, failed, checkpointed } = JSON.parse(String(content)) as Record<string, unknown>
     return typeof bootId === 'string' && Number.isSafeInteger(revision)
-      ? { bootId, revision: revision as number, failed: Array.isArray(failed) ? failed.map(String) : [] }
+      ? {
+          bootId,
+          revision: revision as number,
+          failed: Array.isArray(failed) ? failed.map(String) : [],
+          checkpointed: checkpointed === true,
+        }
       : undefined
   } catch {
     return undefined

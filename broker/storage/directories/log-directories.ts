@@ -6,10 +6,10 @@
 import { lstatSync, mkdirSync } from 'node:fs'
 import type { Logger } from '../../../common/runtime/logger.ts'
 import type { PieceQueue } from '../../../common/runtime/event-loop.ts'
-import { DirectoryHealth } from '../directory-health.ts'
+import { cannotOpen, DirectoryHealth } from '../directory-health.ts'
 import { type DirectoryLock, DirectoryLockedError, lockDirectory } from './directory-lock.ts'
 import { partitionDirectoryName, type TopicPartition } from '../file-names.ts'
-import { type Files, isOutOfDescriptors } from '../files.ts'
+import type { Files } from '../files.ts'
 import { LogDirectory } from './log-directory.ts'
 import {
   checkMetaProperties,
@@ -167,8 +167,8 @@ export async function unlessOffline<T>(
     return await action()
   } catch (error) {
     if (error instanceof DirectoryLockedError || error instanceof MetaPropertiesError) throw error
-    // Too many files are open, but the directory is fine. Continuing would treat logs that were not opened as lost.
-    if (error instanceof Error && isOutOfDescriptors(error.cause ?? error)) throw error
+    // The directory is fine. Continuing would treat logs that were not opened as lost.
+    if (error instanceof Error && cannotOpen(error.cause ?? error)) throw error
     health.failure(health.path, error)
     return undefined
   }

@@ -7,7 +7,7 @@ import { brokerOfFolder } from '../../config/node-brokers.ts'
 import type { Logger } from '../../../common/runtime/logger.ts'
 import type { PieceQueue } from '../../../common/runtime/event-loop.ts'
 import { SerialQueue } from '../../../common/runtime/queue.ts'
-import { checkpointText, readOffsets } from '../checkpoint-file.ts'
+import { checkpointNumber, checkpointText, readByPartition, readOffsets } from '../checkpoint-file.ts'
 import { Completeness } from './completeness.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
 import { type DirectoryLock, ignoresCase } from './directory-lock.ts'
@@ -24,6 +24,7 @@ import {
 import { type Files, isNoSpace, replaceFile } from '../files.ts'
 import { Journal } from '../log/journal.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import type { Evidence } from '../log/recovery.ts'
 import { writePartitionMetadata } from './partition-metadata.ts'
 import { PROGRESS_FILE, STAGED_FILE, STAGING_FOLDER } from './staged-logs.ts'
 
@@ -32,6 +33,7 @@ export const RECOVERY_POINTS = 'recovery-point-offset-checkpoint'
 export const START_OFFSETS = 'log-start-offset-checkpoint'
 export const HIGH_WATERMARKS = 'replication-offset-checkpoint'
 export const COMPACTION_ENDS = 'cleaner-offset-checkpoint'
+export const PARTITIONS = 'partition-checkpoint'
 /** Apache Kafka's metadata log. Its directory is named like that of a partition, but it holds none. */
 const FOREIGN = new Set(['__cluster_metadata-0'])
 /** A container keeps the data of its etcd member here, because the log directory may be its only volume. */
@@ -57,6 +59,9 @@ export class LogDirectory {
   readonly startOffsets: Map<string, number>
   readonly highWatermarks: Map<string, number>
   readonly compactionEnds: Map<string, number>
+  /** Releases before 0.6 do not update this checkpoint, so it may be outdated after a rollback. */
+  readonly noted: Map<string, { readonly topicId: string; readonly localStartOffset: number }>
+  readonly #mayHaveLostWrites: boolean
   readonly #files: Files
   readonly #logger: Logger
   readonly #lock: DirectoryLock
@@ -99,6 +104,10 @@ export class LogDirectory {
     this.startOffsets = this.#readOffsets(START_OFFSETS)
     this.highWatermarks = this.#readOffsets(HIGH_WATERMARKS)
     this.compactionEnds = this.#readOffsets(COMPACTION_ENDS)
+    this.noted = readByPartition(o.files, `${this.path}/${PARTITIONS}`, 2, ([topicId, offset]) => ({
+      topicId: topicId!,
+      localStartOffset: checkpointNumber(offset!, PARTITIONS),
+    }))
     const mark = `${this.path}/${CLEAN_SHUTDOWN}`
     this.stoppedCleanly = o.files.exists(mark)
     const { files, bootId } = o
@@ -107,8 +116,29 @@ export class LogDirectory {
       bootId,
       directory: this.path,
       stoppedCleanly: this.stoppedCleanly,
+      lacksCheckpoints: !this.#has(this.stoppedCleanly ? RECOVERY_POINTS : HIGH_WATERMARKS),
     })
+    // If the recovery points were removed, any gap would look like that of a power cut.
+    const wasCleanedUp =
+      !this.#has(RECOVERY_POINTS) &&
+      [PARTITIONS, START_OFFSETS, HIGH_WATERMARKS].some((name) => this.#has(name))
+    this.#mayHaveLostWrites = this.completeness.since === undefined && !wasCleanedUp
     o.files.remove(mark)
+  }
+
+  #has(name: string): boolean {
+    return this.#files.exists(`${this.path}/${name}`)
+  }
+
+  /** What the checkpoints said about a partition at the start of the broker. */
+  evidenceOf(name: string): Omit<Evidence, 'isReplicated'> {
+    const local = this.noted.get(name)?.localStartOffset
+    return {
+      startOffset: local === -1 ? 'unknown' : this.startOffsets.get(name),
+      localStartOffset: local === -1 ? undefined : local,
+      endOffset: Math.max(this.recoveryPoints.get(name) ?? 0, this.highWatermarks.get(name) ?? 0),
+      mayHaveLostWrites: this.#mayHaveLostWrites,
+    }
   }
 
   #readOffsets(name: string): Map<string, number> {
@@ -224,8 +254,8 @@ export class LogDirectory {
     this.#forgotten += 1
   }
 
-  #offsetsAtStart(): Map<string, number>[] {
-    return [this.recoveryPoints, this.startOffsets, this.highWatermarks, this.compactionEnds]
+  #offsetsAtStart(): Map<string, unknown>[] {
+    return [this.recoveryPoints, this.startOffsets, this.highWatermarks, this.compactionEnds, this.noted]
   }
 
   /** Returns hex digits that make a directory name unique. */
@@ -268,10 +298,10 @@ export class LogDirectory {
       const forgotten = this.#forgotten
       const logs = [...this.#adopting, ...this.logs.values(), ...this.futures.values()]
       await this.#writeOffsets(RECOVERY_POINTS, logs, (log) => log.recoveryPoint)
-      const raised = logs.filter((log) => log.logStartOffset > (log.mayBeTiered ? 0 : log.firstSegmentOffset))
-      await this.#writeOffsets(START_OFFSETS, raised, (log) => log.logStartOffset)
+      await this.#writeOffsets(START_OFFSETS, logs, (log) => log.logStartOffset)
       const compacted = logs.filter((log) => log.compactedUpTo > 0)
       await this.#writeOffsets(COMPACTION_ENDS, compacted, (log) => log.compactedUpTo)
+      await this.#writeOffsets(PARTITIONS, logs, (log) => `${log.topicId} ${startOnDisk(log)}`)
       this.#forgottenOnDisk = forgotten
     })
     return this.#queuedCheckpoint
@@ -280,7 +310,9 @@ export class LogDirectory {
   /** Writes the current high watermarks of all logs. */
   checkpointHighWatermarks(): Promise<void> {
     return this.#checkpoints.run(() =>
-      this.#writeOffsets(HIGH_WATERMARKS, [...this.logs.values()], (log) => log.highWatermark),
+      this.#writeOffsets(HIGH_WATERMARKS, [...this.logs.values()], (log) =>
+        Math.max(log.highWatermark, log.formerEnd),
+      ),
     )
   }
 
@@ -288,12 +320,12 @@ export class LogDirectory {
   async #writeOffsets(
     name: string,
     logs: readonly PartitionLog[],
-    offsetOf: (log: PartitionLog) => number,
+    offsetOf: (log: PartitionLog) => number | string,
   ): Promise<void> {
     const path = `${this.path}/${name}`
     this.health.mustBeOnline()
     const text = checkpointText(logs.map((log) => `${log.topic} ${log.partition} ${offsetOf(log)}`))
-    if (this.#written.get(name) === text) return
+    if (this.#written.get(name) === text && this.#has(name)) return
     this.#written.delete(name)
     // Nothing to undo: the old file stays until the new one is complete.
     await this.health.repeatable(path, () => replaceFile(this.#files, path, text))
@@ -306,6 +338,10 @@ export class LogDirectory {
    */
   async confirmComplete(revision: number, failed: readonly string[]): Promise<void> {
     try {
+      if (!this.#has(HIGH_WATERMARKS))
+        await this.#checkpoints.run(() =>
+          replaceFile(this.#files, `${this.path}/${HIGH_WATERMARKS}`, checkpointText([])),
+        )
       await this.completeness.confirm(revision, failed)
     } catch (error) {
       if (!isNoSpace(error)) throw error
@@ -325,6 +361,8 @@ export class LogDirectory {
     try {
       if (!this.health.isOnline) return
       await this.journal.clear()
+      // Even unchanged checkpoints get a new time, so that they survive `find -mtime +N -delete`.
+      this.#written.clear()
       await this.checkpoint()
       const mark = JSON.stringify({ version: 0, brokerEpoch })
       await replaceFile(this.#files, `${this.path}/${CLEAN_SHUTDOWN}`, mark)
@@ -352,4 +390,10 @@ export class LogDirectory {
     await this.#checkpoints.close()
     this.abandon()
   }
+}
+
+/** The first offset that the disk has or lacks. -1 if that is only a suspicion. */
+function startOnDisk({ missing, firstSegmentOffset, localStartOffset }: PartitionLog): number {
+  const head = missing.at(firstSegmentOffset - 1)
+  return head === undefined ? localStartOffset : head.isProven ? head.from : -1
 }

@@ -32,7 +32,7 @@ import { type Files, nodeFiles } from '../files.ts'
 import { type LogToOpen, LogMoves, type OpenAt } from './log-moves.ts'
 import { claimDefaultDirectory, takeOverDirectories, unlessOffline } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
-import { readPartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
+import { readPartitionMetadata, writePartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
 import { isStaged, readStaged, stagedPath, stagingFolders } from './staged-logs.ts'
 import { journalKey, readJournal } from '../log/journal-file.ts'
 import { PartitionLog } from '../log/partition-log.ts'
@@ -79,6 +79,8 @@ export interface LogManagerOptions {
   readonly soleReplicas?: () => readonly TopicPartition[]
   /** The brokers that the cluster metadata assigns a partition to. */
   readonly replicasOf?: (at: TopicPartition) => readonly number[] | undefined
+  /** The id of the partition's topic, if the cluster metadata counts on the records of this broker's replica. */
+  readonly topicIdIfInSync?: (at: TopicPartition) => string | undefined
 }
 
 type LastReader = (log: PartitionLog, remains: () => Segment[]) => Promise<void>
@@ -180,7 +182,7 @@ export class LogManager {
     for (const directory of directories)
       await unlessOffline(directory.health, () => this.#adoptAll(directory))
     for (const directory of directories)
-      await unlessOffline(directory.health, () => this.#reportRemovedLogs(directory))
+      await unlessOffline(directory.health, () => this.#replaceRemovedLogs(directory))
     const reasons = healths.flatMap(({ offlineReason }) => offlineReason ?? [])
     if (reasons.length === healths.length) {
       throw new Error(`no log directory can be used: ${reasons.join('; ')}`, {
@@ -221,22 +223,51 @@ export class LogManager {
     }
   }
 
-  /** An empty log in the place of a removed one must not be elected, because the other replicas would truncate theirs. */
-  #reportRemovedLogs(directory: LogDirectory): void {
-    const { replicasOf, nodeId } = this.#options
-    for (const [name, highWatermark] of directory.highWatermarks) {
+  /** A removed folder counts like one whose files were all removed. */
+  async #replaceRemovedLogs(directory: LogDirectory): Promise<void> {
+    const { replicasOf, knowsTopic, nodeId } = this.#options
+    for (const name of new Set([...directory.highWatermarks.keys(), ...directory.recoveryPoints.keys()])) {
       const at = parsePartitionDirectory(name)
-      if (at === undefined || highWatermark === 0 || this.#logs.has(name)) continue
+      const { endOffset } = directory.evidenceOf(name)
+      if (at === undefined || endOffset === 0 || this.#logs.has(name)) continue
       const replicas = replicasOf?.(at) ?? []
       if (!replicas.includes(nodeId)) continue
-      const fields = { folder: directory.partitionPath(at), highWatermark }
+      const fields = { folder: directory.partitionPath(at), highWatermark: endOffset }
       if (replicas.length === 1) {
         this.#logger.error(fields, 'the folder of the only replica is gone: its records are lost')
       } else {
         this.#logger.warn(fields, 'the folder of a replica is gone: another replica must supply its records')
+        // An empty log must not be elected, because the other replicas would truncate theirs.
         directory.completeness.forget()
       }
+      const topicId = directory.noted.get(name)?.topicId
+      // An offline directory may have the log.
+      if (!topicId || !knowsTopic?.(topicId) || this.#directories.length < this.#healths.length) continue
+      await directory.makeDirectory(fields.folder, topicId)
+      this.#addLog(directory, await this.#openLog(directory, this.#toOpen(at, topicId)))
     }
+  }
+
+  #toOpen(at: TopicPartition, topicId: string): LogToOpen {
+    const { config, overridesOf } = this.#options
+    return { ...at, topicId, topicConfig: config.topic(overridesOf?.(at.topic) ?? new Map()) }
+  }
+
+  /** `partition.metadata` is the oldest file of a log, so it goes first when somebody removes old files. */
+  async #topicIdOf(directory: LogDirectory, at: TopicPartition): Promise<string> {
+    const path = directory.partitionPath(at)
+    const written = readPartitionMetadata(this.#files, path)
+    if (written !== undefined) return written
+    const noted = directory.noted.get(partitionDirectoryName(at.topic, at.partition))?.topicId
+    const inSync = this.#options.topicIdIfInSync?.(at)
+    const topicId = noted ?? inSync
+    // The log is set aside. After a rollback, the checkpoint may be what is wrong.
+    if (inSync !== undefined && topicId !== inSync) directory.completeness.forget()
+    if (topicId === undefined) return ZERO_TOPIC_ID
+    this.#logger.warn({ directory: path, topicId }, 'partition.metadata is missing, and is written again')
+    // With a full disk, the check for removed files writes it later.
+    await writePartitionMetadata(this.#files, path, topicId).catch(() => {})
+    return topicId
   }
 
   /** Marks a failed directory as incomplete. That may fail, too, so the other directories also note it. */
@@ -306,16 +337,9 @@ export class LogManager {
         )
         directory.completeness.forget()
       })
-    const overridesOf = this.#options.overridesOf ?? (() => new Map<string, string>())
     await atOnce(OPENED_AT_ONCE, partitions, async (at) => {
       if (!(await this.moves.isCurrent(directory, at))) return
-      const topicId = readPartitionMetadata(this.#files, directory.partitionPath(at)) ?? ZERO_TOPIC_ID
-      const topicConfig = this.#options.config.topic(overridesOf(at.topic))
-      const log = await this.#openLog(directory, { ...at, topicId, topicConfig })
-      // If the log ends before its last known high watermark, the disk has lost replicated records. Then do not trust
-      // `.complete-since`.
-      const replicated = directory.highWatermarks.get(partitionDirectoryName(at.topic, at.partition)) ?? 0
-      if (log.logEndOffset < replicated) directory.completeness.forget()
+      const log = await this.#openLog(directory, this.#toOpen(at, await this.#topicIdOf(directory, at)))
       const other = this.get(at.topic, at.partition)
       if (other === undefined || (await this.moves.supersedes(log, directory, other))) {
         this.#addLog(directory, log)
@@ -337,7 +361,7 @@ export class LogManager {
 
   /** The broker would report these replicas as lost when it registers. */
   async #adoptAll(directory: LogDirectory): Promise<void> {
-    const { knowsTopic, overridesOf, config } = this.#options
+    const { knowsTopic } = this.#options
     await atOnce(OPENED_AT_ONCE, stagingFolders(this.#files, directory.path), async (folder) => {
       const staged = readStaged(this.#files, folder)
       if (staged === undefined || knowsTopic?.(staged.topicId) !== true) return
@@ -345,10 +369,7 @@ export class LogManager {
       const present = this.get(topic, partition)
       if (present !== undefined && knowsTopic(present.topicId)) return
       await this.setAside(topic, partition)
-      await this.#adopt(directory, {
-        ...staged,
-        topicConfig: config.topic(overridesOf?.(topic) ?? new Map()),
-      })
+      await this.#adopt(directory, this.#toOpen(staged, staged.topicId))
     })
   }
 
@@ -396,6 +417,12 @@ export class LogManager {
       logStartOffset: closedWithStart ?? directory.startOffsets.get(name) ?? 0,
       compactedUpTo: closedWithStart === undefined ? (directory.compactionEnds.get(name) ?? 0) : 0,
       stoppedCleanly: closedWithStart === undefined ? directory.stoppedCleanly : true,
+      evidence: {
+        ...(closedWithStart === undefined
+          ? directory.evidenceOf(name)
+          : { startOffset: undefined, localStartOffset: undefined, endOffset: 0, mayHaveLostWrites: false }),
+        isReplicated: (this.#options.replicasOf?.(at)?.length ?? 1) > 1,
+      },
       isNew,
       checkpoint: () => directory.checkpoint(),
     })

@@ -5,7 +5,7 @@
 import { parsePartitionDirectory } from '../file-names.ts'
 import { type Files, replaceFile } from '../files.ts'
 
-const FILE = 'partition.metadata'
+export const PARTITION_METADATA = 'partition.metadata'
 /** Means "no id", as in the protocol. */
 export const ZERO_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAA'
 
@@ -19,7 +19,7 @@ export class CorruptPartitionMetadataError extends Error {
  * 2.8 wrote none.
  */
 export function readPartitionMetadata(files: Files, directory: string): string | undefined {
-  const path = `${directory}/${FILE}`
+  const path = `${directory}/${PARTITION_METADATA}`
   const content = files.readFile(path)?.toString('utf8')
   if (content === undefined) return undefined
   const match = /^version: 0\ntopic_id: ([A-Za-z0-9_-]{22})\s*$/.exec(content)
@@ -32,7 +32,7 @@ export function readPartitionMetadata(files: Files, directory: string): string |
 }
 
 export function writePartitionMetadata(files: Files, directory: string, topicId: string): Promise<void> {
-  return replaceFile(files, `${directory}/${FILE}`, `version: 0\ntopic_id: ${topicId}`)
+  return replaceFile(files, `${directory}/${PARTITION_METADATA}`, `version: 0\ntopic_id: ${topicId}`)
 }
 
 /** Counts the partitions in the log directories that have a readable topic id, and those whose id `knows` accepts. */

@@ -5,9 +5,9 @@
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import { BATCH_HEADER_BYTES, BatchView, headerProblem } from '../../../common/protocol/record-batch.ts'
 import { BatchCheck, type BatchCheckOptions, type Boundary, OVERLAP } from '../segment/batch-check.ts'
-import { MAX_RELATIVE_OFFSET } from '../segment/batch-scanner.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { PartitionLog } from './partition-log.ts'
+import { isWideGap } from './recovery.ts'
 
 const SEARCH_CHUNK_BYTES = 8 * 1024
 /** After this many wrong index entries or damaged batches in a row, a search takes the start or the end of the segment. */
@@ -68,13 +68,10 @@ export function seek(log: PartitionLog, offset: number): SegmentPart | undefined
   return undefined
 }
 
-/**
- * Returns the problem of a segment whose batches end at `endOffset`, if it has one. A segment ends where the next one
- * begins, even after compaction, except before a very wide gap. This needs no checksum file, but is no proof.
- */
+/** Returns the problem of a segment whose batches end at `endOffset`, if that is before the next one for no known reason. */
 export function lostEnd(log: PartitionLog, { end }: SegmentPart, endOffset: number): string | undefined {
-  const isWideGap = end.offset - endOffset > MAX_RELATIVE_OFFSET / 2
-  if (isWideGap || end.offset <= Math.max(endOffset, log.logStartOffset)) return undefined
+  const isKnown = isWideGap(endOffset, end.offset) || log.missing.at(end.offset - 1) !== undefined
+  if (isKnown || end.offset <= Math.max(endOffset, log.logStartOffset)) return undefined
   return `the file has lost its end, from offset ${endOffset} on`
 }
 

@@ -74,6 +74,18 @@ export class LeaderEpochs {
     this.#entries = [...kept, { epoch, startOffset }]
   }
 
+  /** Adds the epochs of batches that were copied into the middle of the log. */
+  merge(starts: readonly EpochStart[]): void {
+    const all = [...this.#entries, ...starts].sort((a, b) => a.startOffset - b.startOffset)
+    this.#entries = []
+    for (const { epoch, startOffset } of all) if (epoch > this.latest) this.assign(epoch, startOffset)
+  }
+
+  /** Makes the next flush write the file. */
+  fileIsGone(): void {
+    this.#written = []
+  }
+
   /**
    * Returns where `epoch` ends in a log that ends at `logEndOffset`. For an epoch without an entry, returns the
    * largest known epoch before it. Returns (-1, -1) if `epoch` is negative or later than all known epochs.

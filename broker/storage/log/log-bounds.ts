@@ -13,6 +13,7 @@ import type { LogCopies } from './log-copies.ts'
 import type { LogFlusher } from './log-flusher.ts'
 import type { LogSegments } from './log-segments.ts'
 import type { LogWriter } from './log-writer.ts'
+import type { MissingRanges } from './missing-ranges.ts'
 import type { ProducerSnapshots } from './producer-snapshots.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { RemovalCheckpoint } from './removal-checkpoint.ts'
@@ -30,6 +31,7 @@ export interface LogBoundsOptions {
   readonly removals: RemovalCheckpoint
   readonly tiered: TieredStart
   readonly copies: LogCopies
+  readonly missing: MissingRanges
   readonly logger: Logger
   /** Builds the producer state from the remaining log. */
   readonly loadProducers: () => ProducerState
@@ -81,7 +83,10 @@ export class LogBounds {
     // removed, too, and the records that replace it are not flushed.
     await flusher.lowerTo(segments.baseBelow(offset))
     await this.#cut(() => {
+      if (offset < segments.all[0]!.baseOffset) segments.restartAt(offset)
       segments.cutTo(offset)
+      // An in-sync replica must not end before committed records, even if it lacks them.
+      if (this.#options.missing.at(offset - 1) && segments.active.endOffset < offset) segments.add(offset)
       // The log may have begun inside the batch that was removed.
       if (segments.active.endOffset < this.#logStartOffset) this.#emptyAt(this.#logStartOffset)
     })
@@ -130,6 +135,7 @@ export class LogBounds {
     segments.restartAt(offset)
     snapshots.removeAll()
     this.#logStartOffset = offset
+    this.#options.missing.remove(0, Infinity)
     epochs.truncateEnd(0)
   }
 
@@ -143,6 +149,7 @@ export class LogBounds {
     try {
       remove()
       const end = segments.active.endOffset
+      this.#options.missing.remove(end, Infinity)
       epochs.truncateEnd(end)
       snapshots.removeAfter(end)
       writer.restartAt(end, this.#options.loadProducers())
@@ -167,6 +174,7 @@ export class LogBounds {
       throw new KafkaError('OFFSET_OUT_OF_RANGE', `the log ends at ${writer.logEndOffset}, before ${offset}`)
     }
     this.#logStartOffset = offset
+    this.#options.missing.remove(0, offset)
     epochs.truncateStart(offset)
     this.#options.startMoved()
     await this.#options.checkpoint()
@@ -186,10 +194,14 @@ export class LogBounds {
     })
   }
 
-  /** Removes the segments before `kept`, and leaves the log start offset. Does nothing if `kept` is gone. */
-  async removeLocallyBefore(kept: Segment): Promise<void> {
-    const { segments, tiered, flusher, health, directory, logger } = this.#options
-    if (!segments.all.includes(kept) || kept.baseOffset <= this.localStartOffset) return
+  /**
+   * Removes the segments before `kept`, and leaves the log start offset. Does nothing if `kept` is gone. The bucket has
+   * the records before `uploadedEnd`.
+   */
+  async removeLocallyBefore(kept: Segment, uploadedEnd = kept.baseOffset): Promise<void> {
+    const { segments, tiered, flusher, missing, health, directory, logger } = this.#options
+    if (!segments.all.includes(kept)) return
+    if (kept.baseOffset <= this.localStartOffset) return missing.remove(0, uploadedEnd)
     await health.repeatable(directory, async () => {
       // Recovery can no longer find the epochs and the producers in these segments.
       if (flusher.recoveryPoint <= kept.baseOffset) await flusher.flushNow()
@@ -197,6 +209,7 @@ export class LogBounds {
     })
     const { sizeBytes } = segments
     const removed = this.#removeSegmentsBelow(kept.baseOffset)
+    missing.remove(0, uploadedEnd)
     logger.info(
       { segments: removed, localStartOffset: kept.baseOffset, freedBytes: sizeBytes - segments.sizeBytes },
       'segments removed from the disk; the bucket has their records',
@@ -221,6 +234,42 @@ export class LogBounds {
     logger.info({ logStartOffset, localStartOffset }, 'a tiered segment is back on the disk')
   }
 
+  /** Makes the log go on at `offset`. The offsets before it are missing, and the last of them has `epoch`. */
+  skipTo(offset: number, epoch: number, isProven: boolean): void {
+    const { writer, epochs, missing } = this.#options
+    writer.write()
+    const from = writer.logEndOffset
+    if (offset <= from) return
+    // Their last sequence numbers may be among the missing records. Open transactions stay.
+    writer.producers.expire(Number.MAX_SAFE_INTEGER, 0)
+    writer.roll(offset)
+    writer.restartAt(offset, writer.producers)
+    if (epoch > epochs.latest) epochs.assign(epoch, offset - 1)
+    missing.add({ from, to: offset, isProven })
+  }
+
+  /** Takes a closed segment whose file was removed out of the log. */
+  drop(segment: Segment): void {
+    const { segments, missing } = this.#options
+    const next = segments.all[segments.all.indexOf(segment) + 1]
+    if (next === undefined || !segments.all.includes(segment)) return
+    const from = Math.max(segment.baseOffset, this.#logStartOffset)
+    missing.add({ from, to: next.baseOffset, isProven: true })
+    segments.drop(segment)
+  }
+
+  /** Puts the segments of a backfill in the place of `old`, which may be none. `snapshot` has the producers at their end. */
+  async insert(old: readonly Segment[], written: readonly Segment[], snapshot: Buffer): Promise<void> {
+    const { snapshots, missing, removals, copies, health, directory } = this.#options
+    const { endOffset } = written.at(-1)!
+    await health.repeatable(directory, async () => snapshots.write(endOffset, snapshot))
+    await this.#swap(old, written, 0, () => {
+      missing.remove(written[0]!.baseOffset, endOffset)
+      copies.removedBelow(removals.offset)
+    })
+    await this.saveTieredStart()
+  }
+
   /**
    * Like `raiseStartTo`, but also removes the active segment if it ends at `offset`. Returns the number of removed
    * segments.
@@ -240,7 +289,7 @@ export class LogBounds {
         'segments removed',
       )
       // A full disk may have kept `raiseStartTo` from this. An outdated file would make these segments look lost.
-      await this.#flushEpochs().catch(() => {})
+      await this.#options.checkpoint().catch(() => {})
     }
     return removed
   }
@@ -267,15 +316,25 @@ export class LogBounds {
    * segments and rejects with SegmentsChangedError.
    */
   async replace(old: readonly Segment[], cleaned: readonly Segment[], removedUpTo: number): Promise<void> {
-    const { segments, snapshots, flusher, removals, copies, health, directory } = this.#options
+    const { segments, copies, missing } = this.#options
     const position = segments.all.indexOf(old[0]!)
     const isRun = position >= 0 && old.every((segment, index) => segments.all[position + index] === segment)
-    if (!isRun || position + old.length >= segments.all.length || cleaned.length === 0) {
+    if (!isRun || position + old.length >= segments.all.length || cleaned.length === 0 || !missing.isEmpty) {
       for (const segment of cleaned) segment.remove()
       throw new SegmentsChangedError(
         `${old.length} segments from ${old[0]?.path} on are not there to be replaced`,
       )
     }
+    return this.#swap(old, cleaned, removedUpTo, () => copies.removedBelow(removedUpTo))
+  }
+
+  async #swap(
+    old: readonly Segment[],
+    cleaned: readonly Segment[],
+    removedUpTo: number,
+    replaced: () => void,
+  ): Promise<void> {
+    const { segments, snapshots, flusher, removals, health, directory } = this.#options
     await health.repeatable(directory, async () => {
       for (const segment of cleaned) {
         segment.seal()
@@ -288,7 +347,7 @@ export class LogBounds {
     await this.#options.checkpoint()
     removals.raiseTo(removedUpTo)
     await removals.save()
-    await segments.replace(old, cleaned, () => copies.removedBelow(removedUpTo))
+    await segments.replace(old, cleaned, replaced)
     const kept = new Set(cleaned.map(({ baseOffset }) => baseOffset))
     for (const { baseOffset } of old) if (!kept.has(baseOffset)) snapshots.remove(baseOffset)
   }

@@ -102,6 +102,20 @@ export class LogSegments {
     this.add(offset)
   }
 
+  /** Forgets a closed segment, and removes what is left of its files. */
+  drop(segment: Segment): void {
+    this.#all.splice(this.#all.indexOf(segment), 1)
+    segment.remove()
+  }
+
+  /** Creates the files of an empty active segment again. */
+  renewActive(): void {
+    const { active } = this
+    active.close()
+    this.add(active.baseOffset)
+    this.#all.splice(-2, 1)
+  }
+
   /** Removes the oldest `count` segments, but never the active one. Their files are removed later. */
   removeFirst(count: number): readonly Segment[] {
     const removed = this.#all.splice(0, Math.min(count, this.#all.length - 1))
@@ -126,7 +140,7 @@ export class LogSegments {
     for (const segment of cleaned.toReversed()) segment.changeState(SWAP)
     this.#namesChanged = true
     await this.syncNames()
-    const position = old.length === 0 ? 0 : this.#all.indexOf(old[0]!)
+    const position = this.#all.findIndex(({ baseOffset }) => baseOffset >= (old[0] ?? cleaned[0]!).baseOffset)
     this.#all.splice(position, old.length, ...cleaned)
     replaced()
     this.#removeFilesLater(old)

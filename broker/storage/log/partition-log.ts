@@ -13,6 +13,7 @@ import { type BatchView, stampBatch } from '../../../common/protocol/record-batc
 import { isSealed } from '../../../common/protocol/sealed-batch.ts'
 import { AppendPreparation } from './append-preparation.ts'
 import { checkCopied, checkReplicated } from './append-rules.ts'
+import { Backfill } from './backfill.ts'
 import { type EpochEnd, type EpochStart, LeaderEpochs } from './leader-epochs.ts'
 import { LogBounds } from './log-bounds.ts'
 import { LogCopies } from './log-copies.ts'
@@ -35,11 +36,20 @@ import {
 } from './log-reader.ts'
 import { LogSegments } from './log-segments.ts'
 import { LogWriter } from './log-writer.ts'
+import { MissingRanges } from './missing-ranges.ts'
 import { encodeSnapshot } from './producer-snapshot.ts'
 import { ProducerSnapshots } from './producer-snapshots.ts'
 import type { ProducerAppend, ProducerState } from './producer-state.ts'
-import { beginLog, loadProducers, rebuildEpochs, recoverSegments } from './recovery.ts'
+import {
+  beginLog,
+  type Evidence,
+  loadProducers,
+  missingStart,
+  rebuildEpochs,
+  recoverSegments,
+} from './recovery.ts'
 import { RemovalCheckpoint } from './removal-checkpoint.ts'
+import { RemovedFiles } from './removed-files.ts'
 import { DATA_KEYS_FILE, NO_SEALING, type Sealing, type SealingOf } from './sealing.ts'
 import {
   DamagedIndexError,
@@ -59,12 +69,14 @@ import type { DirectoryHealth } from '../directory-health.ts'
 import { type Files, replaceFile } from '../files.ts'
 import type { RecentBatches } from './recent-batches.ts'
 import { type Outcome, promised } from '../../../common/runtime/outcome.ts'
+import { SerialQueue } from '../../../common/runtime/queue.ts'
 import { LAST_RATIO, type StateLimits, type StateUse } from '../../config/state-limits.ts'
 import { LogGuard } from './log-guard.ts'
 import { LogProducers } from './log-producers.ts'
 import type { PoolMember, ProducerPool } from './producer-pool.ts'
 
 const MANY_SEGMENTS = 100
+const MAX_QUEUED_REWRITES = 10
 
 /** The options for opening a partition's log. */
 export interface PartitionLogOptions {
@@ -82,7 +94,7 @@ export interface PartitionLogOptions {
   readonly journal: Journal
   /** The log's batches in the journal that the last process has left. Only recovery calls this. */
   readonly journaled: () => readonly Buffer[]
-  /** Recovery needs the journal, or cuts off damaged batches. So the volume has lost writes, even if the machine has not restarted. */
+  /** Recovery needs the journal, or finds the log too short. So the volume has lost writes, even if the machine has not restarted. */
   readonly onRestore: () => void
   /** Shared by all logs of the broker. */
   readonly recent: RecentBatches
@@ -99,6 +111,7 @@ export interface PartitionLogOptions {
   readonly logStartOffset: number
   readonly compactedUpTo: number
   readonly stoppedCleanly: boolean
+  readonly evidence?: Evidence | undefined
   /** Whether the log is being created. A full disk then only refuses it. A log with records must not seem lost. */
   readonly isNew?: boolean | undefined
   /** Makes the recovery points, start offsets and compaction ends of the log directory durable. */
@@ -150,6 +163,15 @@ export class PartitionLog {
   readonly sealing: Sealing
   /** Leader epochs of intact batches that the checkpoint lacks, as after a restore of the quorum. */
   readonly acceptedEpochs = new Set<number>()
+  readonly missing = new MissingRanges()
+  readonly backfill: Backfill
+  readonly removedFiles: RemovedFiles
+  /** The tasks that write `.cleaned` segments. The next start could not tell the files of two apart. */
+  readonly rewrites = new SerialQueue(MAX_QUEUED_REWRITES)
+  /** The log ended here before its last files were removed. A follower copies them again, and sets this to 0. */
+  formerEnd: number
+  /** The log was opened without the leader epochs of its missing records. */
+  readonly hasLostEpochs: boolean
   readonly #options: PartitionLogOptions
   readonly #epochs: LeaderEpochs
   readonly #snapshots: ProducerSnapshots
@@ -208,20 +230,31 @@ export class PartitionLog {
       epochs: this.#epochs,
       snapshots: this.#snapshots,
       tiered: new TieredStart(files, directory),
+      missing: this.missing,
     }
     const { indexIntervalBytes } = this.#limits
-    const beginsOnDisk = !this.mayBeTiered && parts.tiered.offset === undefined
-    const found = recoverSegments({ ...options, ...parts, indexIntervalBytes, beginsOnDisk })
+    const recovery = { ...options, ...parts, indexIntervalBytes }
+    const firstEpochOffset = isLost ? 0 : (epochs.all[0]?.startOffset ?? Infinity)
+    const found = recoverSegments(recovery)
     if (isLost && (options.stoppedCleanly || options.recoveryPoint > 0)) rebuildEpochs(found.segments, epochs)
-    this.hasLostStart =
-      this.mayBeTiered &&
-      !parts.tiered.isSaved &&
-      options.logStartOffset < (found.segments[0]?.baseOffset ?? 0)
-    if (this.hasLostStart) parts.tiered.assume(options.logStartOffset)
+    this.formerEnd = found.formerEnd
+    this.hasLostEpochs = isLost || found.formerEnd > 0
     const deleteDelayMs = (): number => this.#topicConfig.get('file.delete.delay.ms')
     this.#segments = new LogSegments({ ...options, deleteDelayMs }, found.segments)
     if (found.changed) this.#segments.namesChanged()
-    const startOffset = beginLog({ ...parts, segments: this.#segments }, options.logStartOffset)
+    // An empty log at an earlier offset would make the bucket give up its records.
+    if (found.segments.length === 0 && this.mayBeTiered && options.evidence?.localStartOffset)
+      this.#segments.add(options.evidence.localStartOffset)
+    this.hasLostStart =
+      this.mayBeTiered &&
+      !parts.tiered.isSaved &&
+      options.logStartOffset < (this.#segments.all[0]?.baseOffset ?? 0)
+    if (this.hasLostStart) parts.tiered.assume(options.logStartOffset)
+    const head = missingStart(found, recovery, { tieredStart: parts.tiered.offset, firstEpochOffset })
+    const startOffset = beginLog({ ...parts, segments: this.#segments }, options.logStartOffset, head.from)
+    for (const range of [head, ...found.gaps])
+      if (range.isProven || options.evidence?.isReplicated) this.missing.add(range)
+    this.missing.remove(0, startOffset)
     const endOffset = this.#segments.active.endOffset
     // The log has lost its end, so the old value says nothing about the records that will be written there.
     this.#compactedUpTo = options.compactedUpTo > endOffset ? 0 : options.compactedUpTo
@@ -250,18 +283,29 @@ export class PartitionLog {
     const tail = { ...options, ...parts, segments: this.#segments, writer: this.#writer }
     this.#flusher = new LogFlusher({ ...tail, exclusive }, recovered)
     this.indexRepairs = new IndexRepairs(this, { ...tail, guard: this.#guard })
-    this.#bounds = new LogBounds(
-      {
-        ...tail,
-        flusher: this.#flusher,
-        removals: this.#removals,
-        copies: this.copies,
-        loadProducers: () => this.#loadProducers(),
-        checkpoint,
-        startMoved: () => this.#startMoved?.(),
-      },
-      startOffset,
-    )
+    const bounds = {
+      ...tail,
+      flusher: this.#flusher,
+      removals: this.#removals,
+      copies: this.copies,
+      loadProducers: () => this.#loadProducers(),
+      checkpoint,
+      startMoved: () => this.#startMoved?.(),
+    }
+    this.#bounds = new LogBounds(bounds, startOffset)
+    const all = Object.assign(bounds, { guard: this.#guard, bounds: this.#bounds })
+    this.backfill = new Backfill(this, all)
+    this.removedFiles = new RemovedFiles(this, all)
+  }
+
+  /** Builds the producer state again, from the snapshot at the start of the active segment. */
+  reloadProducers(): Promise<void> {
+    return this.#guard.exclusive(async () => {
+      await this.#readAheadOfCut(this.logEndOffset)
+      this.#writer.write()
+      this.#snapshots.removeAfter(this.#segments.active.baseOffset)
+      this.#writer.restartAt(this.logEndOffset, this.#loadProducers())
+    })
   }
 
   #loadProducers(): ProducerState {
@@ -580,6 +624,7 @@ export class PartitionLog {
 
   #readableTo(offset: number, upTo: number): number {
     this.#guard.mustBeUsable()
+    this.missing.mustHave(offset)
     if (offset >= this.localStartOffset && offset <= this.logEndOffset)
       return Math.min(upTo, this.logEndOffset)
     throw new KafkaError(
@@ -592,7 +637,10 @@ export class PartitionLog {
   offsetForTimestamp(timestampMs: number, upTo: number): FoundRecord | undefined {
     this.#guard.mustBeUsable()
     const range = { startOffset: this.logStartOffset, endOffset: Math.min(upTo, this.logEndOffset) }
-    return this.checking(() => findByTimestamp(this, timestampMs, range))
+    const found = this.checking(() => findByTimestamp(this, timestampMs, range))
+    // Missing records right before it may be late enough, too.
+    this.missing.mustHave((found?.offset ?? range.endOffset) - 1)
+    return found
   }
 
   /** Returns the first record with the largest timestamp, or undefined if the log is empty. */
@@ -731,6 +779,11 @@ export class PartitionLog {
     await whenInMemory(touch, () => this.#guard.mustBeUsable())
   }
 
+  /** See `LogBounds.skipTo`. */
+  skipTo(offset: number, epoch: number, isProven: boolean): Promise<void> {
+    return this.#guard.exclusive(async () => this.#bounds.skipTo(offset, epoch, isProven))
+  }
+
   /** Removes all records. The next record gets `offset`. */
   truncateFullyAndStartAt(offset: number): Promise<void> {
     return this.#cut(() => this.#bounds.restartAt(offset))
@@ -813,9 +866,9 @@ export class PartitionLog {
     })
   }
 
-  /** Raises the local start offset to `kept`. The bucket must have the records before it. */
-  removeLocallyBefore(kept: Segment): Promise<void> {
-    return this.#guard.exclusive(() => this.#bounds.removeLocallyBefore(kept))
+  /** Raises the local start offset to `kept`. The bucket must have the records before `uploadedEnd`, and all later ones before `kept` must be missing. */
+  removeLocallyBefore(kept: Segment, uploadedEnd?: number): Promise<void> {
+    return this.#guard.exclusive(() => this.#bounds.removeLocallyBefore(kept, uploadedEnd))
   }
 
   /** Puts a segment from `newCleanedSegment` before `next`. `snapshot` has the producers at its start. */

@@ -85,6 +85,11 @@ export class ProducerSnapshots {
     this.#unsynced.push(offset)
   }
 
+  replace(offset: number, content: Buffer): void {
+    this.remove(offset)
+    this.write(offset, content)
+  }
+
   /** Syncs the content of new snapshots. The caller syncs the directory. */
   async flush(): Promise<void> {
     for (let offset = this.#unsynced[0]; offset !== undefined; offset = this.#unsynced[0]) {

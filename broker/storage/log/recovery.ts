@@ -5,25 +5,58 @@
  * segment at the first batch that is torn, damaged or out of order. It rebuilds the indexes, the leader epochs and
  * the producer state. Segments after such a batch or after a gap are renamed to *.log.lost: they are not served, but
  * kept for people to look at. If the journal has the batches that a segment has lost, it appends them again.
+ *
+ * A gap that no power cut explains is where somebody has removed files. The segments after it stay.
  */
 import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
-import { offsetFileName, offsetOfFile, offsetsOf, SEGMENT_SUFFIXES } from '../file-names.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
+import {
+  checksumsName,
+  DELETED,
+  offsetFileName,
+  offsetOfChecksums,
+  offsetOfFile,
+  offsetsOf,
+  SEGMENT_SUFFIXES,
+  SWAP,
+} from '../file-names.ts'
 import type { Files } from '../files.ts'
 import { EpochRecovery } from './epoch-recovery.ts'
 import { finishInterrupted } from './interrupted-swap.ts'
 import { continuation } from './journal-file.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogSegments } from './log-segments.ts'
-import { type MissingSegmentsOptions, replaceMissingSegments } from './missing-segments.ts'
+import type { MissingRange } from './missing-ranges.ts'
 import type { ProducerSnapshots } from './producer-snapshots.ts'
 import { ProducerState, type ThinOut } from './producer-state.ts'
 import type { TieredStart } from './tiered-start.ts'
 import { Segment } from '../segment/segment.ts'
+import { hasOnlyZeros } from '../segment/segment-recovery.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 import { MAX_RELATIVE_OFFSET } from '../segment/batch-scanner.ts'
 
-export interface RecoveryOptions extends MissingSegmentsOptions {
+/** What a log directory knows about a log, apart from the log's own files. */
+export interface Evidence {
+  /** The first offset on the disk. `unknown`: an earlier start has found no evidence. */
+  readonly startOffset: number | 'unknown' | undefined
+  /** The same, but only if it is valid for a tiered log too. */
+  readonly localStartOffset: number | undefined
+  /** The log has reached this offset. */
+  readonly endOffset: number
+  /** False if the machine has kept running, so that unflushed writes are still there. */
+  readonly mayHaveLostWrites: boolean
+  /** Other replicas can settle a suspicion. */
+  readonly isReplicated: boolean
+}
+
+export interface RecoveryOptions {
+  readonly files: Files
+  readonly directory: string
+  readonly logger: Logger
+  readonly epochs: LeaderEpochs
+  readonly logStartOffset: number
+  readonly evidence?: Evidence | undefined
   readonly snapshots: ProducerSnapshots
   readonly clock: Clock
   /** Everything before this offset was flushed, except the indexes of the segment that was active at that time. */
@@ -40,15 +73,25 @@ export interface RecoveryOptions extends MissingSegmentsOptions {
 export interface RecoveredSegments {
   readonly segments: Segment[]
   readonly changed: boolean
+  /** What is missing between the segments. */
+  readonly gaps: readonly MissingRange[]
+  /** The log ended here before its last files were removed. 0 if they are there. */
+  readonly formerEnd: number
+  /** The lowest base offset of a segment that has left traces of its removal. */
+  readonly firstRemoved: number
+  /** The broker was removing segments that the checkpoint still counts. */
+  readonly wasTrimming: boolean
 }
 
 export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
   const { files, directory, logger, snapshots } = options
   const list = (): string[] => files.list(directory).map(({ name }) => name)
   let names = list()
-  const holes = replaceMissingSegments(names, options)
-  const hadHoles = holes.length > 0
-  let changed = finishInterrupted(files, directory, hadHoles ? list() : names, logger) || hadHoles
+  const removed = orphanChecksums(names)
+  const wasTrimming = names.some(
+    (name) => name.endsWith(`.log${DELETED}`) && Number.parseInt(name) >= options.logStartOffset,
+  )
+  let changed = finishInterrupted(files, directory, names, logger)
   if (changed) names = list()
   const bases = offsetsOf(names, '.log')
   removeOrphanIndexes(files, directory, names, new Set(bases))
@@ -58,35 +101,98 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
   const epochs = new EpochRecovery(options.epochs, options)
   /** The state at the end of the previous segment, if that one was read. */
   let producers: ProducerState | undefined
+  const gaps: MissingRange[] = []
+  const { recoveryPoint, stoppedCleanly, evidence } = options
+  const isRemovalAt = (offset: number): boolean =>
+    stoppedCleanly || offset < recoveryPoint || evidence?.mayHaveLostWrites === false
+  let wasCut = false
   for (const [index, base] of bases.entries()) {
     const segment = openSegment(base, options)
     const next = bases[index + 1]
-    // No crash has caused such a hole, so the segments after it stay.
-    const wasRemoved = holes.includes(base) && (index === 0 || next! <= options.recoveryPoint)
-    const isFlushed = options.stoppedCleanly || wasRemoved || (next ?? Infinity) < options.recoveryPoint
-    if (isFlushed) segment.wasFlushed(next === undefined ? 'active' : 'closed')
+    const isFlushed = stoppedCleanly || (next ?? Infinity) < recoveryPoint
+    if (isFlushed) segment.wasFlushed()
+    if (next !== undefined && isRemovalAt(base) && hasOnlyZeros(segment)) {
+      segment.remove()
+      removed.push(base)
+      gaps.push({ from: base, to: next, isProven: true })
+      producers = undefined
+      continue
+    }
     const problem = isFlushed ? problemOf(segment, next === undefined, there, options) : undefined
+    // Apache Kafka's compaction leaves gaps between segments, and no checksum files.
+    const isProven = (next ?? 0) > options.compactedUpTo || there.has(checksumsName(base))
+    segments.push(segment)
+    wasCut = false
     if (!isFlushed || problem !== undefined) {
       changed = true
       if (problem !== undefined) {
         logger.warn({ file: segment.path, problem }, 'segment is not as it was left, reading all of it')
       }
-      producers ??= loadProducers(segments, snapshots, base, keepOnlyOpen)
-      const wasCut = rebuildSegment(segment, next ?? Infinity, producers, epochs, options)
-      if (wasCut || (next !== undefined && isLostBefore(next, segment, options))) {
-        segments.push(segment)
+      producers ??= loadProducers(segments.slice(0, -1), snapshots, base, keepOnlyOpen)
+      wasCut = rebuildSegment(segment, next ?? Infinity, producers, epochs, options)
+      const isTorn = wasCut
+        ? !isFlushed
+        : next !== undefined && isLostBefore(next, segment, options) && !isRemovalAt(segment.endOffset)
+      if (isTorn) {
         dropLater(bases.slice(index + 1), options)
         break
       }
     } else producers = undefined
-    segments.push(segment)
+    const end = next === undefined ? undefined : endOfClosed(segment)
+    if (end !== undefined && end < next! && !isWideGap(end, next!)) {
+      gaps.push({ from: end, to: next!, isProven })
+      producers = undefined
+    }
     segment.close()
   }
   epochs.end()
   for (const segment of segments.slice(0, -1)) if (segment.isDirty) segment.seal()
   snapshots.removeStray(segments.map(({ baseOffset }) => baseOffset))
   snapshots.removeAfter(segments.at(-1)?.endOffset ?? -1)
-  return { segments, changed }
+  const end = segments.at(-1)?.endOffset ?? 0
+  const reached = Math.max(evidence?.endOffset ?? 0, ...removed.map((base) => base + 1))
+  // Other replicas may have acknowledged records that this one lacks.
+  if (end < reached) options.onRestore()
+  const formerEnd = end < reached && !wasCut && isRemovalAt(end) ? (evidence?.endOffset ?? 0) : 0
+  return { segments, changed, gaps, formerEnd, firstRemoved: Math.min(...removed), wasTrimming }
+}
+
+/** The broker removes a checksum file before its segment, unless it is replacing segments. */
+function orphanChecksums(names: readonly string[]): number[] {
+  if (names.some((name) => name.includes(SWAP))) return []
+  const bases = new Set(offsetsOf(names, '.log'))
+  return names.flatMap((name) => offsetOfChecksums(name) ?? []).filter((base) => !bases.has(base))
+}
+
+/** Returns undefined if a damaged batch hides the end. */
+function endOfClosed(segment: Segment): number | undefined {
+  if (segment.recorded?.sizeBytes === segment.sizeBytes) return segment.recorded.endOffset
+  const { endOffset } = segment
+  return segment.findEnd() === undefined ? endOffset : undefined
+}
+
+/** A segment ends where the next one begins, even after compaction, except before such a gap. */
+export function isWideGap(from: number, to: number): boolean {
+  return to - from > MAX_RELATIVE_OFFSET / 2
+}
+
+/**
+ * Returns the range before the first segment that the disk should have. It is empty if nothing is missing there.
+ * `firstEpochOffset` is where the log begins according to its `leader-epoch-checkpoint`.
+ */
+export function missingStart(
+  { segments, firstRemoved, wasTrimming }: RecoveredSegments,
+  { evidence, logStartOffset, recoveryPoint }: RecoveryOptions,
+  { tieredStart, firstEpochOffset }: { tieredStart: number | undefined; firstEpochOffset: number },
+): MissingRange {
+  const to = segments[0]?.baseOffset ?? 0
+  const noted = tieredStart === undefined ? evidence?.startOffset : evidence?.localStartOffset
+  const guess = tieredStart ?? (noted === 'unknown' ? 0 : firstEpochOffset)
+  const from = Math.max(logStartOffset, typeof noted === 'number' ? noted : Math.min(guess, firstRemoved))
+  // A follower that drops its log writes the checkpoint afterwards.
+  const wasRestarting = segments.length === 1 && segments[0]!.sizeBytes === 0 && recoveryPoint <= from
+  const isProven = firstRemoved < to || (typeof noted === 'number' && !wasTrimming && !wasRestarting)
+  return { from: isProven || evidence?.isReplicated ? from : to, to, isProven }
 }
 
 /** Takes the leader epochs from the headers of all batches, because their file is lost. */
@@ -111,10 +217,17 @@ export interface LogParts {
 
 /**
  * Sets the log start offset to `checkpointed`, or to the start of the tiered records or the first segment if that is
- * later. Returns the result.
+ * later. Removed segments, from `missingFrom` on, still count. Returns the result.
  */
-export function beginLog({ segments, snapshots, epochs, tiered }: LogParts, checkpointed: number): number {
-  const startOffset = Math.max(checkpointed, tiered.offset ?? segments.all[0]?.baseOffset ?? 0)
+export function beginLog(
+  { segments, snapshots, epochs, tiered }: LogParts,
+  checkpointed: number,
+  missingFrom = Infinity,
+): number {
+  const startOffset = Math.max(
+    checkpointed,
+    tiered.offset ?? Math.min(missingFrom, segments.all[0]?.baseOffset ?? 0),
+  )
   if ((segments.all.at(-1)?.endOffset ?? -1) < startOffset) {
     segments.restartAt(startOffset)
     snapshots.removeAll()
@@ -136,7 +249,8 @@ function problemOf(
     (suffix) => !names.has(offsetFileName(segment.baseOffset, suffix)),
   )
   if (missing !== undefined) return `its ${missing} file is missing`
-  if (!isLast) return undefined
+  if (!isLast)
+    return (segment.recorded?.sizeBytes ?? 0) > segment.sizeBytes ? 'it has lost its end' : undefined
   // Otherwise the first append would read it, while clients wait.
   void segment.firstTimestamp
   const problem = segment.findEnd()
@@ -243,8 +357,8 @@ export function isLostBefore(
   { baseOffset, endOffset }: Pick<Segment, 'baseOffset' | 'endOffset'>,
   { compactedUpTo }: Pick<RecoveryOptions, 'compactedUpTo'>,
 ): boolean {
-  const isWideGap = endOffset === baseOffset && nextBase - 1 - baseOffset > MAX_RELATIVE_OFFSET
-  return nextBase !== endOffset && nextBase > compactedUpTo && !isWideGap
+  const isTooWide = endOffset === baseOffset && nextBase - 1 - baseOffset > MAX_RELATIVE_OFFSET
+  return nextBase !== endOffset && nextBase > compactedUpTo && !isTooWide
 }
 
 function dropLater(bases: readonly number[], options: RecoveryOptions): void {

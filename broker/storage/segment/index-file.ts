@@ -9,7 +9,7 @@
 import { crc32 } from 'node:zlib'
 import { mustBeInMemory } from '../cold-reads.ts'
 import type { SegmentSuffix } from '../file-names.ts'
-import type { OpenFile } from '../files.ts'
+import { isAbsent, type OpenFile } from '../files.ts'
 import { FRESH_MS } from './fresh-bytes.ts'
 import type { SegmentFiles } from './segment-files.ts'
 
@@ -59,9 +59,20 @@ export class IndexFile {
     return this.#files.path(this.#suffix)
   }
 
+  /** Throws ENOENT once if somebody has removed the file. The index then counts as damaged, and is rebuilt. */
   #open(): OpenFile {
-    this.#file ??= this.#files.files.open(this.#path, { create: true })
-    return this.#file
+    try {
+      this.#file ??= this.#files.files.open(this.#path, { create: !this.#writtenCount })
+      void this.#file.descriptor
+      return this.#file
+    } catch (error) {
+      if (!isAbsent(error)) throw error
+      this.close()
+      this.#writtenCount = 0
+      this.#last = undefined
+      this.checksum = DAMAGED
+      throw error
+    }
   }
 
   get #written(): number {

@@ -8,8 +8,7 @@
  * An opened segment reads its files only when it is needed, because most segments are not used for days.
  */
 import { KafkaError } from '../../../common/protocol/errors.ts'
-import { writeInt64 } from '../../../common/protocol/int64.ts'
-import { BATCH_HEADER_BYTES, BATCH_OVERHEAD_BYTES, BatchView } from '../../../common/protocol/record-batch.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import type { FilePlace } from '../../../common/protocol/writer.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
 import { BatchScanner, MAX_RELATIVE_OFFSET } from './batch-scanner.ts'
@@ -23,6 +22,7 @@ import type { IndexFile } from './index-file.ts'
 import { type IndexContent, type OffsetPosition, SegmentIndexes } from './segment-indexes.ts'
 import { ReadEnds } from './read-ends.ts'
 import { SegmentFiles } from './segment-files.ts'
+import { correctLastOffset, type RebuildResult, recoverBatches } from './segment-recovery.ts'
 import { TailPositions } from './tail-positions.ts'
 import type { AbortedTransaction } from './transaction-index.ts'
 import type { TopicConfig } from '../../config/topic-config.ts'
@@ -76,9 +76,6 @@ const REPAIR_INTERVAL_BYTES = 4096
 /** Bytes per read when a batch is searched. By default, the index leads to within about 4 KiB of it. */
 const SEARCH_CHUNK_BYTES = 4000
 
-/** A longer rest of a file is not taken for one torn batch. */
-const MAX_TORN_BYTES = 16 * 1024 * 1024
-
 /** Supplies a buffer of this size to read into. The lender and the reader agree on when the reader returns it. */
 export type Lend = (sizeBytes: number) => Buffer
 
@@ -95,14 +92,6 @@ interface SegmentOptions {
   readonly state?: SegmentState
   /** Called with a file that should be fine but is damaged. */
   readonly onProblem?: (file: string, problem: string) => void
-}
-
-interface RebuildResult {
-  /** How many bytes were cut off the end, and why. 0 and undefined if the segment was intact. */
-  readonly truncatedBytes: number
-  readonly problem: string | undefined
-  /** More was cut off than an interrupted write explains. */
-  readonly isDamaged: boolean
 }
 
 /** An index does not match its checksum. Clients retry, and the log rebuilds the index meanwhile. */
@@ -128,7 +117,7 @@ export class Segment {
   readonly #indexes: SegmentIndexes
   readonly #checksums: ChecksumFile
   /** Set from `wasFlushed` until the checksum file is read. */
-  #flushedAs: 'closed' | 'active' | undefined
+  #wasFlushed = false
   readonly #tail = new TailPositions()
   /** Made by the first read. */
   #readEnds: ReadEnds | undefined
@@ -180,22 +169,21 @@ export class Segment {
   }
 
   /** Says that an opened segment was flushed completely. So it must be as its checksum file describes it. */
-  wasFlushed(as: 'closed' | 'active'): void {
-    this.#flushedAs = as
+  wasFlushed(): void {
+    this.#wasFlushed = true
   }
 
-  /** A closed segment that has lost its end is filled with zeros, which are refused and repaired like any damage. */
   #loadChecksums(): void {
-    if (this.#flushedAs === undefined || this.#isGone) return
+    if (!this.#wasFlushed || this.#isGone) return
     this.#checksums.load()
-    const { summary } = this.#checksums
-    if (summary !== undefined && summary.sizeBytes > this.#sizeBytes && this.#flushedAs === 'closed') {
-      this.#open().truncate(summary.sizeBytes)
-      this.#options.onProblem?.(this.path, `it has lost its end, from byte ${this.#sizeBytes} on`)
-      this.#sizeBytes = summary.sizeBytes
-    }
-    if (summary?.sizeBytes === this.#sizeBytes) this.#indexes.expect(summary.checksums)
-    this.#flushedAs = undefined
+    if (this.#savedSummary !== undefined) this.#indexes.expect(this.#savedSummary.checksums)
+    this.#wasFlushed = false
+  }
+
+  /** The segment as its checksum file describes it. */
+  get recorded(): SegmentSummary | undefined {
+    this.#loadChecksums()
+    return this.#checksums.summary
   }
 
   /** The summary in the checksum file, unless the segment has changed since. */
@@ -255,7 +243,7 @@ export class Segment {
     this.#checksums.completeGaps(gaps)
   }
 
-  /** Call this before `sizeBytes`, which it may correct. The result is valid until a truncation. */
+  /** The result is valid until a truncation. */
   recordedOffsets(): RecordedOffset {
     this.#loadChecksums()
     return this.#checksums.recordedOffsets()
@@ -661,58 +649,33 @@ export class Segment {
     return scanner.problem
   }
 
-  /**
-   * Reads all batches and rebuilds the indexes. Truncates the file at the first batch that is torn, has a wrong
-   * checksum or has a wrong offset. Calls `onBatch` for each batch that stays, which returns the
-   * transaction that the batch aborts. Below `flushedUpTo`, the checksum file corrects a wrong offset.
-   */
+  /** Rebuilds the indexes from the batches that `recoverBatches` keeps. `onBatch` returns the transaction that one aborts. */
   rebuild(
     indexIntervalBytes: number,
     onBatch: (batch: BatchView) => AbortedTransaction | undefined,
     flushedUpTo = 0,
   ): RebuildResult {
-    const fileBytes = this.#open().size()
     this.#written()
-    this.#flushedAs = undefined
+    this.#wasFlushed = false
     this.#checksums.load()
     this.#indexes.clear()
     this.#forget()
-    const scanner = new BatchScanner(this.#open(), 0, fileBytes, this.baseOffset)
-    const recordedOffset = this.recordedOffsets()
-    let problem: string | undefined
-    for (let batch = scanner.nextIntact(); batch !== undefined; batch = scanner.nextIntact()) {
-      const recorded = recordedOffset(batch, this.#sizeBytes)
-      if (recorded !== undefined && recorded < flushedUpTo) this.#correctOffset(batch, recorded)
-      const offset = recorded ?? this.#unrecordedOffset(batch, fileBytes)
-      if (offset !== batch.baseOffset) {
-        problem = `the batch at byte ${this.#sizeBytes}: it begins with offset ${batch.baseOffset} instead of ${offset}`
-        break
-      }
-      this.#account(batch, indexIntervalBytes)
-      const aborted = onBatch(batch)
-      if (aborted !== undefined) this.addAborted(aborted)
-    }
-    problem ??= scanner.problem
-    const isDamaged = problem !== undefined && (!scanner.isTorn || this.#hasBatchAfterEnd(fileBytes))
-    if (this.#sizeBytes < fileBytes) this.#open().truncate(this.#sizeBytes)
+    const result = recoverBatches({
+      file: this.#open(),
+      checksums: this.#checksums,
+      baseOffset: this.baseOffset,
+      flushedUpTo,
+      onCorrected: () => this.#options.onProblem?.(this.path, 'the offset of a damaged batch was corrected'),
+      onBatch: (batch) => {
+        this.#account(batch, indexIntervalBytes)
+        const aborted = onBatch(batch)
+        if (aborted !== undefined) this.addAborted(aborted)
+      },
+    })
     this.#saveEnd()
     // The process that has crashed may not have synced the file.
     this.#checksums.isDirty ||= this.#checksums.summary !== undefined
-    return { truncatedBytes: fileBytes - this.#sizeBytes, problem, isDamaged }
-  }
-
-  #correctOffset(batch: BatchView, offset: number): void {
-    if (offset === batch.baseOffset || offset < this.#endOffset) return
-    writeInt64(batch.buffer, offset, batch.position)
-    this.#open().write([batch.bytes], this.#sizeBytes)
-    this.#options.onProblem?.(this.path, 'the offset of a damaged batch was corrected')
-  }
-
-  /** No later batch can confirm a gap before the last one. So that gap counts only if the checksum file allows it. */
-  #unrecordedOffset({ baseOffset, sizeBytes }: BatchView, fileBytes: number): number {
-    if (baseOffset === this.#endOffset || !this.#checksums.hasNoGapFrom(this.#sizeBytes)) return baseOffset
-    const rest = new BatchScanner(this.#open(), this.#sizeBytes + sizeBytes, fileBytes, 0, BATCH_HEADER_BYTES)
-    return rest.nextHeader() === undefined ? this.#endOffset : baseOffset
+    return result
   }
 
   /** Updates the checksum file after the end of the segment was removed. */
@@ -721,34 +684,9 @@ export class Segment {
     this.#checksums.save(this.#summary())
   }
 
-  /** A damaged length makes a batch look torn. But it is whole up to the next offset, or up to the end of the file. */
-  #hasBatchAfterEnd(fileBytes: number): boolean {
-    const rest = Buffer.alloc(Math.min(fileBytes - this.#sizeBytes, MAX_TORN_BYTES))
-    if (this.#open().read(rest, this.#sizeBytes) < BATCH_HEADER_BYTES) return false
-    const batch = new BatchView(rest)
-    const nextOffset = Buffer.alloc(8)
-    writeInt64(nextOffset, this.#endOffset + batch.lastOffsetDelta + 1, 0)
-    rest.writeInt32BE(rest.length - BATCH_OVERHEAD_BYTES, nextOffset.length)
-    return rest.length === MAX_TORN_BYTES || rest.includes(nextOffset, BATCH_HEADER_BYTES) || batch.isIntact()
-  }
-
-  /**
-   * Corrects the offset of the last batch, if the segment then ends at `endOffset` without a gap. No later batch can
-   * show that this offset is damaged. Returns whether it was.
-   */
+  /** See `correctLastOffset`. */
   restoreEnd(endOffset: number): boolean {
-    const { offsets } = this.#indexes
-    const scanner = this.scan(offsets.lookupPosition(offsets.last.position - 1).position)
-    let expected = this.baseOffset
-    for (let batch = scanner.nextHeader(); batch !== undefined; batch = scanner.nextHeader()) {
-      if (scanner.position < this.#sizeBytes) expected = batch.lastOffset + 1
-      else if (batch.baseOffset !== expected && expected + batch.lastOffsetDelta + 1 === endOffset) {
-        writeInt64(batch.buffer, expected, 0)
-        this.#open().write([batch.buffer], this.#sizeBytes - batch.sizeBytes)
-        return true
-      }
-    }
-    return false
+    return correctLastOffset(this, this.#open(), endOffset)
   }
 
   #forget(): void {

@@ -105,6 +105,12 @@ export const Fetch = defineApi({
         records: t.records.nullable(),
         /** To a follower: below this offset, tombstones or markers have been removed for good (storage/cleaner/). */
         removedUpTo: t.int64.versions('12+').default(-1).tagged(1000),
+        /** To another broker: this replica lacks the records from the fetched offset up to this one. */
+        missingUpTo: t.int64.versions('12+').default(-1).tagged(1001),
+        /** The leader epoch of the last of them. */
+        missingEpoch: t.int32.versions('12+').default(-1).tagged(1002),
+        /** Their files were certainly removed by hand. */
+        isLossProven: t.boolean.versions('12+').default(false).tagged(1003),
       }),
     }),
     nodeEndpoints: t

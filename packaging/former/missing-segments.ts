@@ -1,12 +1,15 @@
-/**
- * Finds the closed segments whose files somebody has removed, and puts damaged ones in their place. Otherwise readers would skip
- * their records. And a leader without its oldest segment would make the other replicas delete theirs.
- */
-import { BATCH_HEADER_BYTES } from '../../../common/protocol/record-batch.ts'
-import type { Logger } from '../../../common/runtime/logger.ts'
-import { DELETED, offsetFileName, offsetOfChecksums, offsetsOf, SWAP } from '../file-names.ts'
-import type { Files } from '../files.ts'
-import type { LeaderEpochs } from './leader-epochs.ts'
+/** As e3b0b3a9 exported it. A broker takes the files that this writes for removed segments. */
+import { BATCH_HEADER_BYTES } from '../../common/protocol/record-batch.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
+import {
+  DELETED,
+  offsetFileName,
+  offsetOfChecksums,
+  offsetsOf,
+  SWAP,
+} from '../../broker/storage/file-names.ts'
+import type { Files } from '../../broker/storage/files.ts'
+import type { LeaderEpochs } from '../../broker/storage/log/leader-epochs.ts'
 
 export interface MissingSegmentsOptions {
   readonly files: Files

@@ -1,0 +1,74 @@
+/** Finds the records whose files somebody has removed. Each kind of finding stands once, for all partitions. */
+import type { RemovedRecords, Symptoms } from '../common/runtime/symptoms.ts'
+import type { Problem } from './known-problems.ts'
+import { say } from './steps.ts'
+import { counted } from './words.ts'
+
+const RUNBOOK = 'docs/runbooks/removed-files.md'
+const NAMED_RANGES = 3
+
+type Report = RemovedRecords & { readonly broker: number }
+
+export function removalProblems(brokers: readonly Pick<Symptoms, 'broker' | 'removed'>[]): Problem[] {
+  const reports = brokers
+    .flatMap(({ broker, removed = [] }) => removed.map((one) => ({ ...one, broker })))
+    .sort((a, b) => urgency(b) - urgency(a) || a.topic.localeCompare(b.topic) || a.partition - b.partition)
+  const { lost, open } = Object.groupBy(reports, ({ state }) => (state === 'lost' ? state : 'open'))
+  return [...(lost ? [lostRecords(lost)] : []), ...(open ? [incompleteReplicas(open)] : [])]
+}
+
+function urgency({ consumers, state, isCompacted }: Report): number {
+  return (consumers ? 4 : 0) + (state === 'copying' ? 0 : 2) + Number(isCompacted)
+}
+
+function rangeOf({ offset, endOffset, topic, partition }: Report): string {
+  return `offsets ${offset} to ${endOffset - 1} of ${topic}-${partition}`
+}
+
+function topicsOf(reports: readonly Report[]): string[] {
+  return [...new Set(reports.map(({ topic }) => topic))]
+}
+
+function more(count: number, what: string): string {
+  return count > 0 ? `, and ${counted(count, `more ${what}`)}` : ''
+}
+
+function missingState(reports: readonly Report[]): string {
+  const topics = topicsOf(reports.filter(({ isCompacted }) => isCompacted))
+  if (topics.length === 0) return ''
+  const groups = topics.includes('__consumer_offsets') ? ' Groups may have lost their committed offsets.' : ''
+  return ` State may be missing in ${topics.slice(0, NAMED_RANGES).join(', ')}: keys can be gone, or have an older value.${groups}`
+}
+
+function lostRecords(reports: readonly Report[]): Problem {
+  const ranges = reports.slice(0, NAMED_RANGES).map(rangeOf).join(', ')
+  return {
+    kind: 'records-lost',
+    names: { topics: topicsOf(reports) },
+    text: `records are lost: ${ranges}${more(reports.length - NAMED_RANGES, 'range')}`,
+    why: `consumers continue after these offsets.${missingState(reports)}`,
+  }
+}
+
+function incompleteReplicas(reports: readonly Report[]): Problem {
+  const worst = reports[0]!
+  const { broker, brokers, state, consumers } = worst
+  const others = `${brokers.length === 1 ? 'broker' : 'brokers'} ${brokers.join(', ')}`
+  const advice =
+    state === 'copying'
+      ? `wait: broker ${broker} is copying them from ${others}. Remove no files there`
+      : state === 'no-space'
+        ? `the records are still on ${others}, but the disks are too full to copy them. Enlarge the disks, or delete old records on all replicas: ${RUNBOOK}#no-space-for-the-copy`
+        : brokers.length === 0
+          ? 'the bucket may have them, but does not answer: docs/runbooks/bucket.md'
+          : `start ${others}, which may still have them. If that is not possible: ${RUNBOOK}#a-replica-does-not-answer`
+  return {
+    kind: 'replica-incomplete',
+    names: { topics: topicsOf(reports) },
+    text: `broker ${broker} lacks ${rangeOf(worst)}${more(reports.length - 1, 'range')}`,
+    ...(consumers === 'wait' && { why: 'no intact replica can lead, so consumers wait at these offsets.' }),
+    ...(consumers === 'skip' && { why: `consumers skip these records.${missingState([worst])}` }),
+    ...(consumers && state !== 'copying' && { severity: 'critical' }),
+    ...say(advice),
+  }
+}

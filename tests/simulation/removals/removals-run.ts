@@ -1,0 +1,244 @@
+/**
+ * An operator removes files on one, two or all brokers, running or stopped. Crashes and elections follow. The run checks
+ * the two promises of docs/design/removed-files.md, with each replica as the leader.
+ */
+import { IncrementalAlterConfigs } from '../../../common/protocol/apis/incremental-alter-configs.ts'
+import { OffsetCommit } from '../../../common/protocol/apis/offset-commit.ts'
+import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
+import { Cluster } from '../cluster.ts'
+import { Coordinator } from '../coordinators.ts'
+import { Operator } from '../operator.ts'
+import { between, pick } from '../random.ts'
+import type { SimulatedBroker } from '../simulated-broker.ts'
+import { BUCKET_SETTINGS } from '../simulated-bucket.ts'
+import type { Plant, SimulationResult } from '../simulation.ts'
+import type { TopicPlan } from '../topics.ts'
+import { letNextLead } from '../turns.ts'
+import { Ledger } from './ledger.ts'
+import { Remover, type RuleName, RULES } from './remover.ts'
+
+const LIMIT_MS = 60_000
+const PAUSE_MS = 400
+const OFFSETS = '__consumer_offsets'
+const SEGMENTS = { 'segment.ms': '2000' }
+const TIERED = { ...SEGMENTS, 'remote.storage.enable': 'true', 'local.retention.ms': '4000' }
+const PLANS: readonly TopicPlan[] = [
+  { name: 'plain', partitions: 1, configs: SEGMENTS },
+  { name: 'idle', partitions: 1, configs: SEGMENTS },
+  { name: 'keyed', partitions: 1, configs: { ...SEGMENTS, 'cleanup.policy': 'compact' }, isCompacted: true },
+  { name: 'tiered', partitions: 1, configs: TIERED, isTiered: true },
+]
+const CRASHES = ['kill', 'stop']
+
+export interface Removal {
+  readonly victims: number
+  /** One for each round. */
+  readonly rules: readonly RuleName[]
+  readonly when: 'running' | 'each stopped' | 'each killed' | 'all stopped' | 'all killed'
+  /** The share of the log directories' own files that go too. */
+  readonly topShare: number
+  /** The last broker is down from early on, so the victims may be all in-sync replicas. */
+  readonly hasLaggard: boolean
+}
+
+export class RemovalsRun extends Cluster {
+  readonly #seed: number
+  readonly #removal: Removal
+  readonly #operator = new Operator({ ...this.ground, nodes: this.nodes })
+  readonly #ledgers: Ledger[] = []
+  readonly #remover = new Remover(
+    this,
+    (topic) => this.#ledgers.find(({ name }) => name === topic)?.acknowledged.at(-1)?.offset ?? Infinity,
+  )
+  readonly #coordinator = new Coordinator({ ...this.ground, kind: 'group', key: 'any', lane: 'group' })
+  readonly #alerts: { topic: string; offset: number; endOffset: number }[] = []
+  /** Each group commits once. */
+  #groups = 0
+  #faults = 0
+
+  constructor(seed: number, plant?: Plant, removal?: Removal) {
+    super(seed)
+    this.#seed = seed
+    const { random } = this.world
+    const rules = Object.keys(RULES) as RuleName[]
+    const victims = pick(random, [1, 2, 3])
+    this.#removal = removal ?? {
+      victims,
+      rules: [pick(random, rules), pick(random, rules)].slice(0, pick(random, [1, 2])),
+      when: pick(random, ['running', 'each stopped', 'each killed', 'all stopped', 'all killed']),
+      topShare: pick(random, [0, 0, 0, 0.3, 1]),
+      hasLaggard: victims === 2 && random() < 0.3,
+    }
+    Object.assign(this.settings, BUCKET_SETTINGS, {
+      'offsets.topic.num.partitions': '1',
+      'bucket.backup.interval.ms': '5000',
+    })
+    this.story.onLog = (message, fields) => {
+      if (message.startsWith('records are lost')) this.#alerts.push(fields as never)
+    }
+    plant?.(this)
+  }
+
+  get #hasIntact(): boolean {
+    return this.#removal.victims < 3 && !this.#removal.hasLaggard
+  }
+
+  async run(): Promise<SimulationResult> {
+    this.story.tell('FAULT', JSON.stringify(this.#removal))
+    await this.guarded(() => this.#play())
+    const acknowledged = this.#ledgers.reduce((sum, ledger) => sum + ledger.acknowledged.length, 0)
+    const counts = { acknowledged, committed: this.#groups, copied: 0, faults: this.#faults }
+    return { ...this.outcome, ...counts, seed: this.#seed }
+  }
+
+  #until<T>(what: string, work: Promise<T>): Promise<T> {
+    return this.world.until(work, LIMIT_MS, what)
+  }
+
+  /** Returns a function that ends the repetition. */
+  #repeat(work: () => Promise<unknown>, pauseMs = PAUSE_MS): () => Promise<void> {
+    const state = { isOver: false }
+    const running = (async () => {
+      for (; !state.isOver; await this.world.sleep(pauseMs)) await work()
+    })()
+    return () => {
+      state.isOver = true
+      return running
+    }
+  }
+
+  async #play(): Promise<void> {
+    const { world, brokers } = this
+    const { rules, hasLaggard, victims } = this.#removal
+    const pass = (ms: number): Promise<void> => this.#until('time passes', world.sleep(ms))
+    for (const plan of PLANS)
+      this.#ledgers.push(new Ledger(this, await this.#until('a topic exists', this.#operator.create(plan))))
+    const [plain, idle] = this.#ledgers as [Ledger, Ledger]
+    const ends = [
+      ...this.#ledgers.map((one) => this.#repeat(() => one.write())),
+      this.#repeat(() => this.#commit()),
+    ]
+    await pass(3000)
+    if (hasLaggard) brokers[2]!.stop()
+    await pass(5000)
+    await this.#until('a topic is idle', ends[1]!())
+    await pass(between(world.random, 3000, 6000))
+    // Consumers must not skip records while an intact replica is in sync or eligible.
+    if (victims === 1) for (const one of [plain, idle]) ends.push(this.#repeat(() => this.#check(one), 1000))
+    void this.#operator.electPreferred()
+    for (const rule of rules) {
+      await this.#until('the brokers restart', this.#remove(rule))
+      await pass(between(world.random, 0, 4000))
+    }
+    const faults = this.faults(CRASHES)
+    await pass(between(world.random, 0, 6000))
+    faults.stop()
+    this.#faults += faults.count
+    this.#operator.stop()
+    ends.push(this.#repeat(() => this.#followAdvice(), 2000))
+    await this.#until('all replicas are in sync', this.recovered())
+    await this.#until('writes and commits go on', Promise.all([idle.write(), ...ends.map((end) => end())]))
+    for (const _leader of brokers) {
+      await this.#until('each replica can lead', letNextLead(this))
+      for (const one of this.#ledgers) await this.#until(`a consumer reads ${one.name}`, this.#check(one))
+      await this.#until('groups get their offsets', this.#checkGroups())
+    }
+    await this.#until('retention goes on', this.#expire(plain))
+  }
+
+  async #remove(rule: RuleName): Promise<void> {
+    const { world } = this
+    const { when, topShare, hasLaggard } = this.#removal
+    const victims = this.brokers.slice(0, this.#removal.victims)
+    const up = this.brokers.slice(0, hasLaggard ? 2 : 3)
+    const turns: (readonly SimulatedBroker[])[] = when.startsWith('all') ? [up] : victims.map((one) => [one])
+    for (const turn of turns) {
+      for (const broker of when === 'running' ? [] : turn) broker[when.endsWith('killed') ? 'kill' : 'stop']()
+      await this.poll(() => when === 'running' || turn.every(({ isRunning }) => !isRunning))
+      for (const broker of turn.filter((one) => victims.includes(one)))
+        this.#remover.strike(broker, rule, topShare)
+      for (const broker of turn) {
+        broker.start()
+        await world.sleep(between(world.random, 0, 2000))
+      }
+      await this.poll(() => turn.every(({ isServing }) => isServing))
+      this.#faults += 1
+    }
+  }
+
+  /** A log directory without any file counts as a new disk. If all replicas were on such disks, a person must decide. */
+  async #followAdvice(): Promise<void> {
+    for (const broker of this.brokers) {
+      broker.start()
+      broker.restartIfOffline()
+    }
+    if (this.#hasIntact || this.#removal.topShare === 0) return
+    const { topics, brokers } = this.quorum.image
+    for (const { name, id, partitions } of topics.values()) {
+      const { leader, isr } = partitions[0]!
+      if (leader === -1 && isr.every((one) => brokers.get(one)?.missingReplicas.has(id)))
+        await this.#operator.electUncleanly(name, 0)
+    }
+  }
+
+  async #check(ledger: Ledger): Promise<void> {
+    const { name, acknowledged } = ledger
+    for (const { key, offset } of await ledger.wrong()) {
+      const what = `key ${key} of ${name}, last written at offset ${offset}, is lost or wrong`
+      const wasRemoved = acknowledged.some(
+        (one) => one.key === key && this.#remover.wasRemoved(name, one.offset),
+      )
+      if (this.#hasIntact) this.story.violation(`${what}, although a replica was intact`)
+      else if (!wasRemoved) this.story.violation(`${what}, although its file was not removed`)
+      else this.#mustBeAlerted(name, what, offset)
+    }
+    if (this.#hasIntact && this.#alerts.length > 0) this.story.violation('a false alert about lost records')
+  }
+
+  /** The checkpoints are the evidence. After a kill, they do not have the last offsets. */
+  #mustBeAlerted(topic: string, what: string, offset?: number): void {
+    const { topShare, when } = this.#removal
+    const names = (alert: { offset: number; endOffset: number }): boolean =>
+      offset === undefined ||
+      !when.endsWith('stopped') ||
+      (alert.offset <= offset && offset < alert.endOffset)
+    if (topShare === 0 && !this.#alerts.some((alert) => alert.topic === topic && names(alert)))
+      this.story.violation(`${what}, without an alert`)
+  }
+
+  async #commit(): Promise<void> {
+    const partitions = [{ partitionIndex: 0, committedOffset: this.#groups, committedMetadata: '' }]
+    const request = { groupId: `g${this.#groups}`, memberId: '', topics: [{ name: 'plain', partitions }] }
+    while ((await this.#coordinator.ask(OffsetCommit, 8, request))?.topics[0]!.partitions[0]!.errorCode !== 0)
+      await this.#pauseGroups()
+    this.#groups += 1
+  }
+
+  #pauseGroups(): Promise<void> {
+    this.#coordinator.told('NOT_COORDINATOR')
+    return this.world.sleep(PAUSE_MS)
+  }
+
+  async #checkGroups(): Promise<void> {
+    const topics = [{ name: 'plain', partitionIndexes: [0] }]
+    const groups = Array.from({ length: this.#groups }, (_, index) => ({ groupId: `g${index}`, topics }))
+    const answer = await this.#coordinator.ask(OffsetFetch, 8, { groups })
+    if (answer?.groups.every(({ errorCode }) => errorCode === 0) !== true)
+      return this.#pauseGroups().then(() => this.#checkGroups())
+    const lost = answer.groups.find(
+      (one) => `g${one.topics[0]!.partitions[0]!.committedOffset}` !== one.groupId,
+    )
+    if (lost === undefined) return
+    const what = `group ${lost.groupId} has lost its offset`
+    if (this.#hasIntact || !this.#remover.wasRemoved(OFFSETS)) this.story.violation(what)
+    else this.#mustBeAlerted(OFFSETS, what)
+  }
+
+  async #expire(ledger: Ledger): Promise<void> {
+    const configs = [{ name: 'retention.ms', configOperation: 0, value: '1000' }]
+    const resources = [{ resourceType: 2, resourceName: ledger.name, configs }]
+    await this.client.send('admin', 1, IncrementalAlterConfigs, 1, { resources, validateOnly: false })
+    while (((await ledger.startOffset()) ?? 0) <= ledger.acknowledged.at(-1)!.offset)
+      await this.world.sleep(PAUSE_MS)
+  }
+}
