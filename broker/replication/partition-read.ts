@@ -1,6 +1,7 @@
 /** Reads the log of a partition for consumers and followers. */
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { ColdReadError, fromMemory } from '../storage/cold-reads.ts'
+import { exceedsCheck } from '../storage/log/checked-reads.ts'
 import type { EpochEnd } from '../storage/log/leader-epochs.ts'
 import {
   endOfBatches,
@@ -243,6 +244,18 @@ const MAX_READS_WITHOUT_RECORDS = 100
 
 /** Most bytes of a partition that are opened for one response. That takes a few milliseconds. */
 const MAX_OPENED_BYTES = 4 * 1024 * 1024
+
+/** Whether a limit of the broker would cut a read of `sizeBytes`, which the log must have. */
+export function wouldBeCut(
+  log: PartitionLog,
+  { offset, replica, wantsSealed }: Pick<PartitionFetch, 'offset' | 'replica' | 'wantsSealed'>,
+  sizeBytes: number,
+): boolean {
+  // The read then fails, or gets one piece of the bucket.
+  if (!log.isUsable || offset < log.localStartOffset) return true
+  const opens = log.sealing.isUsed && replica === undefined && wantsSealed !== true
+  return (opens && sizeBytes > MAX_OPENED_BYTES) || exceedsCheck(log, offset, sizeBytes)
+}
 
 function readRecords(
   log: PartitionLog,

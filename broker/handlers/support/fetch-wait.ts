@@ -1,9 +1,15 @@
 /** The long poll of Fetch: waits until there are enough bytes, or news that the reader needs at once. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { wouldBeCut } from '../../replication/partition-read.ts'
 import type { Partition } from '../../replication/partition.ts'
-import { ColdReadError, fromMemory } from '../../storage/cold-reads.ts'
+import { ColdReadError, fromMemory, whenInMemory } from '../../storage/cold-reads.ts'
+import { NEVER_CUT_BYTES } from '../../storage/log/checked-reads.ts'
 import type { RequestContext } from '../context.ts'
 import { type FetchOutcome, type FetchReader, type PartitionRead, serves } from './fetch-read.ts'
 import type { FetchTarget, FetchTargets } from './fetch-targets.ts'
+
+/** Time alone can make a limit apply, because only older records are checked. */
+const CUT_CHECK_MS = 1000
 
 export interface PollLimits {
   readonly minBytes: number
@@ -41,7 +47,7 @@ export async function waitForMore(
     all,
     missingBytes,
     progress,
-    { maxWaitMs: limits.maxWaitMs, loads: looked.loads },
+    { minBytes: limits.minBytes, maxWaitMs: limits.maxWaitMs, loads: looked.loads },
     context,
   )
 }
@@ -86,7 +92,7 @@ function waitForBytes(
   all: FetchTargets,
   missingBytes: number,
   progress: Progress,
-  { maxWaitMs, loads }: Pick<PollLimits & Looked, 'maxWaitMs' | 'loads'>,
+  { minBytes, maxWaitMs, loads }: PollLimits & Pick<Looked, 'loads'>,
   { clock, signal }: RequestContext,
 ): Promise<boolean> {
   return new Promise((resolve) => {
@@ -94,10 +100,12 @@ function waitForBytes(
     let missing = missingBytes
     let hasChanged = false
     let isOver = false
+    const cutChecks = minBytes > NEVER_CUT_BYTES ? new AbortController() : undefined
     const finish = (): void => {
       if (isOver) return
       isOver = true
       cancelTimer()
+      cutChecks?.abort()
       signal.removeEventListener('abort', finish)
       stopWatching()
       resolve(hasChanged)
@@ -110,6 +118,8 @@ function waitForBytes(
     })
     const cancelTimer = clock.after(maxWaitMs, finish)
     signal.addEventListener('abort', finish, { once: true })
+    // After an error, the read gives the client the one that it needs.
+    if (cutChecks !== undefined) progress.untilCut(clock, cutChecks.signal).then(finish, finish)
     if (loads === undefined) return
     void Promise.race(loads).finally(() => {
       hasChanged = true
@@ -123,6 +133,8 @@ interface Counted {
   from: number
   /** How many more bytes of the partition fit into the response. */
   left: number
+  /** How many bytes of the partition are counted. */
+  sizeBytes: number
 }
 
 interface Wanted {
@@ -166,7 +178,21 @@ class Progress {
     if (bytes === 'other') return bytes
     const fitting = Math.min(bytes, counted.left)
     counted.left -= fitting
+    counted.sizeBytes += fitting
     return fitting
+  }
+
+  /** Resolves when a partition has more than one read returns. Its rest would otherwise wait once more. */
+  async untilCut(clock: RequestContext['clock'], signal: AbortSignal): Promise<void> {
+    const { replica } = this.#reader
+    for (this.#counted ??= this.#begin(); ; await clock.sleep(CUT_CHECK_MS, signal)) {
+      for (const [{ partition, asked }, { sizeBytes }] of this.#counted) {
+        if (partition === undefined || sizeBytes <= NEVER_CUT_BYTES) continue
+        const read = { offset: asked.fetchOffset, replica, wantsSealed: asked.wantsSealed }
+        if (await whenInMemory(() => wouldBeCut(partition.log, read, sizeBytes))) return
+        await nextTurn(undefined, { signal })
+      }
+    }
   }
 
   /** If the fetch did not look at a target, the target was at the end of what is readable. */
@@ -174,7 +200,7 @@ class Progress {
     this.#counted ??= this.#begin()
     let counted = this.#counted.get(target)
     if (counted === undefined) {
-      counted = { from: target.asked.fetchOffset, left: target.asked.partitionMaxBytes }
+      counted = { from: target.asked.fetchOffset, left: target.asked.partitionMaxBytes, sizeBytes: 0 }
       this.#counted.set(target, counted)
     }
     return counted
@@ -186,7 +212,7 @@ class Progress {
       const { fetchOffset, partitionMaxBytes } = target.asked
       const from = Math.max(fetchOffset, read.readableEnd)
       const left = isHeldBack || read.cold !== undefined ? 0 : partitionMaxBytes - read.sizeBytes
-      return [target, { from, left }] as const
+      return [target, { from, left, sizeBytes: read.sizeBytes }] as const
     })
     return new Map(counted)
   }

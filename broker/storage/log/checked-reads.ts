@@ -13,11 +13,14 @@ import {
   NO_RECORDS,
   type ReadBounds,
   type ReadResult,
+  segmentFor,
 } from './log-reader.ts'
 import type { PartitionLog } from './partition-log.ts'
 
 /** The limits of one read, unless its first batch is larger. Each takes a few milliseconds. */
 const [MAX_BYTES, MAX_BATCHES] = [4 * 1024 * 1024, 8192]
+/** No limit cuts a read of this size. */
+export const NEVER_CUT_BYTES = MAX_BATCHES * BATCH_HEADER_BYTES
 
 /** Batches that stay in the log pass through this buffer. */
 const scratch = Buffer.allocUnsafeSlow(2 * 1024 * 1024)
@@ -50,6 +53,19 @@ export function readOrLeaveChecked(log: PartitionLog, bounds: ReadBounds): ReadR
   const load: typeof records.load = (from, bytes) =>
     records.load(from, bytes)?.then(() => whenInMemory(checkAgain))
   return { sizeBytes, records: { ...records, load, wasRead: true } }
+}
+
+/** Whether the `sizeBytes` from `offset` on need a check, and are too much for one read. */
+export function exceedsCheck(log: PartitionLog, offset: number, sizeBytes: number): boolean {
+  if (sizeBytes <= NEVER_CUT_BYTES || log.segments().at(-1)!.isFresh(offset)) return false
+  if (sizeBytes > MAX_BYTES) return true
+  const segment = segmentFor(log.segments(), offset)
+  const start = segment.positionOf(offset)
+  segment.mustBeInMemory(start, sizeBytes)
+  const scanner = segment.scan(start)
+  for (let count = 0; count <= MAX_BATCHES; count++)
+    if (scanner.nextHeader() === undefined || scanner.position > start + sizeBytes) return false
+  return true
 }
 
 /** Throws DamagedLogError if a batch from offset `from` to `to` is damaged, as far as one read gets. */
