@@ -27,7 +27,7 @@ import {
   writeSync,
   writevSync,
 } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { access, rm } from 'node:fs/promises'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { readDirect } from './direct-reads.ts'
@@ -80,6 +80,8 @@ export interface Files {
   readFile(path: string): Buffer | undefined
   /** Reads in another thread, past the page cache. Files that are only in memory lack this. */
   readDirect?(path: string, position: number, sizeBytes: number): Promise<Buffer>
+  /** Has another thread load the file's inode, so that `stat` and `open` do not wait for the disk. Never rejects. */
+  lookUp?(path: string): Promise<void>
   exists(path: string): boolean
   /** Returns undefined if the file is missing. */
   stat(path: string): FileStat | undefined
@@ -189,6 +191,7 @@ export const nodeFiles: Files = {
     }
   },
   readDirect,
+  lookUp: (path) => access(path).catch(() => {}),
   exists: existsSync,
   stat(path) {
     const found = statSync(path, { throwIfNoEntry: false })

@@ -5,7 +5,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import { TaskPool } from '../../../common/runtime/event-loop.ts'
-import { whenInMemory } from '../cold-reads.ts'
+import { fromDisk, whenInMemory } from '../cold-reads.ts'
 import { BatchCheck } from '../segment/batch-check.ts'
 import type { IndexCheck } from '../segment/index-check.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -65,19 +65,21 @@ export class IndexRepairs {
   async rebuild(segment: Segment): Promise<boolean> {
     const { health, guard, segments, snapshots, writer } = this.#options
     const rebuild = new IndexRebuild(this.#log, segment, snapshots)
+    await snapshots.readAhead(segment.baseOffset)
     do await nextTurn()
     while (!(await this.#read(() => rebuild.step())))
     if (rebuild.isObsolete) return false
-    return guard.exclusive(async () => {
+    const finish = (): boolean | Promise<boolean> => {
       // The old index already has the abort markers that wait to be written.
-      writer.write()
+      fromDisk(() => writer.write())
       health.mustHaveSpace()
       if (rebuild.isObsolete) return false
       rebuild.step(Infinity)
       segments.namesChanged()
-      await health.repeatable(segment.path, () => segment.replaceIndexes(rebuild, rebuild.endOffset))
-      return true
-    })
+      const replace = (): Promise<void> => segment.replaceIndexes(rebuild, rebuild.endOffset)
+      return fromDisk(() => health.repeatable(segment.path, replace)).then(() => true)
+    }
+    return guard.exclusive(async () => whenInMemory(finish))
   }
 
   /** Call this when a reader uses the transaction index of the segment. */

@@ -173,7 +173,10 @@ export function readAhead(
     const segment = segmentFor(segments, offset)
     segment.indexesMustBeInMemory()
     const start = segment.positionOf(offset)
-    segment.mustBeInMemory(start, Math.max(maxBytes, batchSizeAt(segment, start)) + CHUNK_BYTES)
+    const end = start + Math.max(maxBytes, batchSizeAt(segment, start)) + CHUNK_BYTES
+    // The search for the offset checks all batches from the index entry on.
+    const from = Math.min(start, segment.indexEntryBefore(offset).position)
+    segment.mustBeInMemory(from, end - from)
   }
   try {
     return whenInMemory(touch, afterLoad)?.catch(() => {})

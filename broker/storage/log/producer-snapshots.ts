@@ -5,7 +5,7 @@
  */
 import type { Logger } from '../../../common/runtime/logger.ts'
 import { offsetFileName } from '../file-names.ts'
-import type { Files } from '../files.ts'
+import type { Files, OpenFile } from '../files.ts'
 import { CorruptSnapshotError, decodeSnapshot } from './producer-snapshot.ts'
 import type { ProducerState, ThinOut } from './producer-state.ts'
 
@@ -55,6 +55,21 @@ export class ProducerSnapshots {
       this.remove(candidate)
     }
     return undefined
+  }
+
+  /** Has another thread load the snapshot that `newest` tries first. Never rejects: `newest` reports what is wrong. */
+  async readAhead(offset: number): Promise<void> {
+    const newest = this.#offsets.findLast((known) => known <= offset)
+    if (newest === undefined) return
+    let file: OpenFile | undefined
+    try {
+      file = this.#files.open(this.#path(newest))
+      await file.readAhead(0, file.size())
+    } catch {
+      // Retention may have removed it.
+    } finally {
+      file?.close()
+    }
   }
 
   #read(offset: number, thinOut?: ThinOut): ProducerState | undefined {

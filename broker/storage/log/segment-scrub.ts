@@ -1,5 +1,6 @@
 /** Checks all batches and indexes of one segment as the disk has them. broker/replication/scrub.ts says when. */
 import { whenInMemory } from '../cold-reads.ts'
+import { checksumsName } from '../file-names.ts'
 import type { Files } from '../files.ts'
 import { BatchCheck, type Boundary, type Chunk, holds } from '../segment/batch-check.ts'
 import type { Gap } from '../segment/checksum-file.ts'
@@ -35,7 +36,9 @@ const NOT_LOADED = new Error('the bytes are not loaded')
 
 export class SegmentScrub {
   readonly #log: PartitionLog
-  readonly #part: SegmentPart
+  readonly #segment: Segment
+  /** Set by `run`, because it needs the checksum file. */
+  #part!: SegmentPart
   readonly #options: SegmentScrubOptions
   readonly #truncations: number
   #chunks: Chunk[] = []
@@ -43,15 +46,19 @@ export class SegmentScrub {
 
   constructor(log: PartitionLog, segment: Segment, options: SegmentScrubOptions) {
     this.#log = log
-    this.#part = wholeSegment(log, log.segments().indexOf(segment))
+    this.#segment = segment
     this.#options = options
     this.#truncations = segment.truncations
   }
 
   /** Resolves to a problem that no batch can repair, if any. Rejects with SegmentGoneError, or an error of the disk. */
   async run(): Promise<string | undefined> {
-    const { segment, start, end } = this.#part
-    let indexes = segment === this.#log.segments().at(-1) ? undefined : await this.#readIndexes()
+    const [log, segment] = [this.#log, this.#segment]
+    const isActive = segment === log.segments().at(-1)
+    await this.#options.files.lookUp?.(`${log.directory}/${checksumsName(segment.baseOffset)}`)
+    this.#part = await this.#inMemory(() => wholeSegment(log, log.segments().indexOf(segment)))
+    const { start, end } = this.#part
+    let indexes = isActive ? undefined : await this.#readIndexes()
     let check = this.#checkFrom(start)
     while (check.position < end.position) {
       const gaps: Gap[] = []
@@ -146,6 +153,7 @@ export class SegmentScrub {
     const { path, baseOffset } = this.#part.segment
     const read = async (suffix: string): Promise<Buffer> => {
       const file = path.replace(/\.log$/, suffix)
+      await this.#options.files.lookUp?.(file)
       const sizeBytes = this.#options.files.stat(file)?.sizeBytes ?? 0
       return sizeBytes === 0 ? Buffer.alloc(0) : this.#read(file, 0, sizeBytes)
     }
@@ -172,7 +180,7 @@ export class SegmentScrub {
   }
 
   get #isThere(): boolean {
-    const { segment } = this.#part
+    const segment = this.#segment
     return (
       this.#log.isUsable &&
       segment.truncations === this.#truncations &&

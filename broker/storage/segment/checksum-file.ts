@@ -64,6 +64,10 @@ export class ChecksumFile {
     this.#gapCount = Math.ceil((fileBytes - SUMMARY_BYTES) / GAP_BYTES)
   }
 
+  mustBeInMemory(): void {
+    if (this.#gapCount > 0) mustBeInMemory(this.#open(), 0, placeOf(this.#gapCount))
+  }
+
   get summary(): SegmentSummary | undefined {
     return this.#summary
   }
