@@ -776,6 +776,7 @@ export class PartitionLog {
       segment?.indexesMustBeInMemory()
       segment?.mustBeInMemory(0, segment.positionOf(offset))
     }
+    await this.#snapshots.readAhead(offset)
     await whenInMemory(touch, () => this.#guard.mustBeUsable())
   }
 

@@ -439,6 +439,8 @@ export class Segment {
   }
 
   indexesMustBeInMemory(): void {
+    this.#loadChecksums()
+    this.#checksums.mustBeInMemory()
     this.#indexes.mustBeInMemory()
   }
 
@@ -585,6 +587,7 @@ export class Segment {
   #learnEnd(): void {
     let problem = this.findEnd()
     if (!this.#isEndKnown) {
+      this.mustBeInMemory(0, this.#sizeBytes)
       this.#options.onProblem?.(this.path, `${problem}; rebuilding it`)
       problem = fromDisk(() => this.#reindex())
     }
