@@ -78,8 +78,8 @@ export interface Files {
   open(path: string, options?: { create: boolean; mode?: number }): OpenFile
   /** Returns undefined if the file is missing. */
   readFile(path: string): Buffer | undefined
-  /** Reads in another thread, past the page cache. Files that are only in memory lack this. */
-  readDirect?(path: string, position: number, sizeBytes: number): Promise<Buffer>
+  /** Reads in another thread, by default past the page cache. Files that are only in memory lack this. */
+  readDirect?(path: string, position: number, sizeBytes: number, usesCache?: boolean): Promise<Buffer>
   /** Has another thread load the file's inode, so that `stat` and `open` do not wait for the disk. Never rejects. */
   lookUp?(path: string): Promise<void>
   exists(path: string): boolean

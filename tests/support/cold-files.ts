@@ -16,8 +16,13 @@ export class ColdFiles {
 
   constructor(inner: Files) {
     const open: Files['open'] = (name, options) => this.#watched(inner.open(name, options))
+    const readFile: Files['readFile'] = (name) => {
+      if (name.endsWith('.snapshot') && !this.#pages.has(`${name} 0`)) this.waits.push(new Error(name).stack!)
+      return inner.readFile(name)
+    }
+    const own: Partial<Files> = { open, readFile }
     this.files = new Proxy(inner, {
-      get: (_, key: keyof Files) => (key === 'open' ? open : inner[key]?.bind(inner)),
+      get: (_, key: keyof Files) => own[key] ?? inner[key]?.bind(inner),
     })
   }
 

@@ -162,9 +162,11 @@ export class SegmentScrub {
 
   async #read(path: string, position: number, sizeBytes: number): Promise<Buffer> {
     const { files, pace } = this.#options
+    const getsAppends = path === this.#log.segments().at(-1)?.path
     try {
       const bytes =
-        (await files.readDirect?.(path, position, sizeBytes)) ?? readPlainly(files, path, position, sizeBytes)
+        (await files.readDirect?.(path, position, sizeBytes, getsAppends)) ??
+        readPlainly(files, path, position, sizeBytes)
       await pace(sizeBytes)
       return bytes
     } finally {

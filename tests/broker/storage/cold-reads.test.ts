@@ -7,6 +7,7 @@ import { readLog } from '../../../broker/replication/partition-read.ts'
 import { applyRetention } from '../../../broker/storage/cleaner/retention.ts'
 import { whenInMemory } from '../../../broker/storage/cold-reads.ts'
 import { nodeFiles } from '../../../broker/storage/files.ts'
+import { IndexRebuild } from '../../../broker/storage/log/index-rebuild.ts'
 import { endOfBatches, type StoredRecords } from '../../../broker/storage/log/log-reader.ts'
 import { errorName } from '../../../common/protocol/errors.ts'
 import { BrokerClock } from '../../../common/runtime/broker-clock.ts'
@@ -18,6 +19,7 @@ import { askedPartition, type FetchRequest, fetchRequest } from '../../support/f
 import { ManualClock } from '../../support/manual-clock.ts'
 import { batchOfTexts, textsIn } from '../../support/records.ts'
 import { settle } from '../../support/replication-scene.ts'
+import { scrub } from '../../support/scrub.ts'
 import { useBroker } from '../../support/use-broker.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
@@ -135,11 +137,13 @@ describe('requests', () => {
 })
 
 describe.each(['has written', 'has only opened'])('a log that this process %s', (how) => {
+  let disk: CrashingFiles
   let cache: ColdFiles
   let scene: CompactedLog
 
   beforeEach(async () => {
-    cache = new ColdFiles(new CrashingFiles())
+    disk = new CrashingFiles()
+    cache = new ColdFiles(disk)
     const settings = {
       'cleanup.policy': 'compact,delete',
       'min.compaction.lag.ms': '1',
@@ -153,10 +157,14 @@ describe.each(['has written', 'has only opened'])('a log that this process %s', 
       await scene.end(1, 'abort')
     }
     await scene.log.flush()
-    if (how === 'has only opened') await scene.close().then(() => scene.open())
+    await coolDown()
+  })
+
+  async function coolDown(reopens = how === 'has only opened'): Promise<void> {
+    if (reopens) await scene.close().then(() => scene.open())
     scene.clock.advance(LATER_MS)
     cache.evict()
-  })
+  }
 
   afterEach(() => expect(cache.waits).toEqual([]))
 
@@ -197,6 +205,74 @@ describe.each(['has written', 'has only opened'])('a log that this process %s', 
     await scene.log.markCompacted(4)
     expect(await scene.compact()).toBeGreaterThan(0)
     expect(scene.log.sizeBytes).toBeLessThan(sizeBytes / 2)
+  })
+
+  test('a coordinator loads it after a compaction', async () => {
+    await scene.compact()
+    await coolDown()
+    const loader = new StateLoader({ bufferBytes: 1, clock: scene.clock })
+    const options = { checksBatches: true, isOver: () => false, reached: () => {} }
+    expect(await loader.run(scene.log, { replay: () => {} }, options)).toBeGreaterThan(0)
+  })
+
+  test('a move between disks goes on at any offset', async () => {
+    for (const offset of [10, 11, 50]) {
+      await coolDown()
+      await scene.log.readAhead(offset, 1)
+      scene.log.read(offset, 1, { upTo: Infinity, minOneBatch: true })
+      expect(cache.waits).toEqual([])
+    }
+  })
+
+  test('the scrub checks it', async () => {
+    expect(await scrub(scene.log, disk)).toEqual([])
+  })
+
+  test('the scrub has another thread look up the files of each segment', async () => {
+    const known = new Set<string>()
+    const lookUp = async (path: string) => void known.add(path)
+    const stat = jest.spyOn(disk, 'stat')
+    await scrub(scene.log, Object.assign(disk, { lookUp }))
+    expect(stat.mock.calls.filter(([path]) => !known.has(path))).toEqual([])
+  })
+
+  test('the scrub makes no direct read of the active segment, because appends would wait for it', async () => {
+    const direct = new Set<string>()
+    const readDirect = async (path: string, position: number, sizeBytes: number, usesCache?: boolean) => {
+      if (usesCache !== true && path.endsWith('.log')) direct.add(path)
+      return disk.readFile(path)!.subarray(position, position + sizeBytes)
+    }
+    expect(await scrub(scene.log, Object.assign(disk, { readDirect }))).toEqual([])
+    const closed = scene.log.segments().slice(0, -1)
+    expect([...direct]).toEqual(closed.map(({ path }) => path))
+  })
+
+  test('its indexes are rebuilt', async () => {
+    for (const segment of scene.log.segments())
+      expect(await scene.log.indexRepairs.rebuild(segment)).toBe(true)
+  })
+
+  test('a rebuild takes in records that have left memory while it waited for another task', async () => {
+    const { log } = scene
+    const held = Promise.withResolvers<void>()
+    jest.spyOn(disk, 'syncDirectory').mockReturnValueOnce(held.promise)
+    const earlier = log.writeDataKeys('')
+    const step = jest.spyOn(IndexRebuild.prototype, 'step')
+    const rebuilt = log.indexRepairs.rebuild(log.segments().at(-1)!)
+    await waitUntil(() => step.mock.results.at(-1)?.value === true, 'all batches are read')
+    step.mockRestore()
+    await scene.append([{ key: 'c', value: VALUE }])
+    await coolDown(false)
+    held.resolve()
+    await earlier
+    expect(await rebuilt).toBe(true)
+  })
+
+  test('the first use of a segment replaces an index that cannot be right', async () => {
+    const [first, second] = scene.log.segments()
+    disk.open(first!.path.replace(/log$/, 'index')).write([Buffer.alloc(160, 0x7f)], 0)
+    await coolDown(true)
+    expect(await whenInMemory(() => scene.log.segments()[0]!.endOffset)).toBe(second!.baseOffset)
   })
 
   test('retention removes it', async () => {
