@@ -64,7 +64,7 @@ export class ProducerSnapshots {
     let file: OpenFile | undefined
     try {
       file = this.#files.open(this.#path(newest))
-      await file.readAhead(0, file.size())
+      if (file.isInMemory?.(0, file.size()) === false) await file.readAhead(0, file.size())
     } catch {
       // Retention may have removed it.
     } finally {
