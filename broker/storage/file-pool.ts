@@ -189,11 +189,13 @@ class PooledFile implements OpenFile {
   async readAhead(position: number, sizeBytes: number): Promise<void> {
     try {
       const end = Math.min(position + sizeBytes, this.#isClosed ? 0 : this.size())
-      for (let at = position; at < end; at += PIECE_BYTES) {
+      for (let at = position; at < end;) {
+        // A checked read needs a few bytes more than 1 MiB. As a piece, they would wait behind all other loads.
+        const bytes = end - at < 1.5 * PIECE_BYTES ? end - at : PIECE_BYTES
         await this.#pool.loads.run(async () => {
-          if (!this.#isClosed)
-            await this.#runAside((file) => file.readAhead(at, Math.min(PIECE_BYTES, end - at)))
+          if (!this.#isClosed) await this.#runAside((file) => file.readAhead(at, bytes))
         })
+        at += bytes
       }
     } finally {
       const isConfirmed = this.#file?.isInMemory?.(position, 1) === true

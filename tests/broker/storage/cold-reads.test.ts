@@ -74,6 +74,11 @@ describe('requests', () => {
     expect(cache.loads).toBeGreaterThan(0)
   })
 
+  test('a fetch of 1 MiB queues for the disk once, although its check needs the next header too', async () => {
+    await texts([askedPartition(0, { partitionMaxBytes: 2 ** 20 })], { maxBytes: 2 ** 24 })
+    expect(cache.loads).toBe(1)
+  })
+
   test('old records that are in memory need no other thread', async () => {
     await texts([askedPartition(0)])
     const { loads } = cache
