@@ -10,6 +10,7 @@ import type { Transform } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import zlib from 'node:zlib'
+import { deflatedPart, withoutJunk } from './compression/gzip-member.ts'
 import { decodeFrame, encodeFrame } from './compression/lz4-frame.ts'
 import { OutputBoundError } from './compression/output-bound.ts'
 import { decodeSnappy, encodeSnappy } from './compression/snappy.ts'
@@ -40,6 +41,12 @@ interface Implementation {
   readonly decompressInBackground: (bytes: Buffer, maxBytes: number) => Promise<Buffer>
 }
 
+/** What zlib returns with the option `info`. */
+interface WithInfo {
+  readonly buffer: Buffer
+  readonly engine: { readonly bytesWritten: number }
+}
+
 const gzipOptions = (level: number = COMPRESSION_LEVELS.gzip.default): zlib.ZlibOptions => ({ level })
 const zstdOptions = (level: number = COMPRESSION_LEVELS.zstd.default): zlib.ZstdOptions => ({
   params: { [zlib.constants.ZSTD_c_compressionLevel]: level },
@@ -63,8 +70,7 @@ const IMPLEMENTATIONS: Readonly<Record<Codec, Implementation>> = {
   gzip: {
     compress: (bytes, level) => zlib.gzipSync(bytes, gzipOptions(level)),
     compressInBackground: (bytes, level) => gzip(bytes, gzipOptions(level)),
-    decompress: (bytes, maxBytes) =>
-      zlib.gunzipSync(bytes, { maxOutputLength: maxBytes, chunkSize: CHUNK_BYTES }),
+    decompress: gunzip,
     decompressInBackground: gunzipInBackground,
   },
   snappy: {
@@ -155,7 +161,7 @@ function unzstd(bytes: Buffer, maxBytes: number): Buffer {
       ...zstdReadOptions,
       maxOutputLength: Math.max(maxBytes - size, 1),
       info: true,
-    }) as unknown as { buffer: Buffer; engine: { bytesWritten: number } }
+    }) as unknown as WithInfo
     frames.push(buffer)
     size += buffer.length
     position += engine.bytesWritten
@@ -163,9 +169,35 @@ function unzstd(bytes: Buffer, maxBytes: number): Buffer {
   return frames.length === 1 ? frames[0]! : Buffer.concat(frames, size)
 }
 
+const isZlibError = (error: unknown): boolean =>
+  String((error as NodeJS.ErrnoException).code).startsWith('Z_')
+
+function gunzip(bytes: Buffer, maxBytes: number): Buffer {
+  const options = { maxOutputLength: maxBytes, chunkSize: CHUNK_BYTES }
+  try {
+    return zlib.gunzipSync(bytes, options)
+  } catch (error) {
+    if (!isZlibError(error)) throw error
+    const { engine } = zlib.inflateRawSync(deflatedPart(bytes), {
+      ...options,
+      info: true,
+    }) as unknown as WithInfo
+    return zlib.gunzipSync(withoutJunk(bytes, engine.bytesWritten, error), options)
+  }
+}
+
 async function gunzipInBackground(bytes: Buffer, maxBytes: number): Promise<Buffer> {
-  const output = new BoundedOutput(maxBytes)
-  await output.addFrom(zlib.createGunzip({ chunkSize: LARGE_CHUNK_BYTES }), bytes)
+  const options = { chunkSize: LARGE_CHUNK_BYTES }
+  let output = new BoundedOutput(maxBytes)
+  try {
+    await output.addFrom(zlib.createGunzip(options), bytes)
+  } catch (error) {
+    if (!isZlibError(error)) throw error
+    output = new BoundedOutput(maxBytes)
+    const engine = zlib.createInflateRaw(options)
+    await new BoundedOutput(maxBytes).addFrom(engine, deflatedPart(bytes))
+    await output.addFrom(zlib.createGunzip(options), withoutJunk(bytes, engine.bytesWritten, error))
+  }
   return output.concatenated()
 }
 

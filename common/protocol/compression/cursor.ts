@@ -45,6 +45,7 @@ export function copyMatch(cursor: Cursor, distance: number, size: number): void 
   if (size > target.length - written) throw cursor.tooMuch()
   if (size > 48 && distance >= size) target.copyWithin(written, written - distance, written - distance + size)
   else if (size > 48 && distance === 1) target.fill(target[written - 1]!, written, written + size)
+  else if (size > 256) target.fill(target.subarray(written - distance, written), written, written + size)
   else for (let index = written; index < written + size; index++) target[index] = target[index - distance]!
   cursor.written = written + size
 }

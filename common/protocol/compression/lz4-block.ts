@@ -14,15 +14,20 @@ const MIN_MATCH = 4
 const LAST_LITERALS = 5
 const LAST_MATCH_START = 12
 const MAX_DISTANCE = 0xffff
+const LARGEST_BLOCK_BYTES = 4 * 1024 * 1024
 const HASH_BITS = 14
 
-/** Decodes the block from `cursor.position` to `cursor.end`. Throws CORRUPT_MESSAGE. */
-export function decodeBlock(cursor: Cursor): void {
+/**
+ * Decodes the block from `cursor.position` to `cursor.end`. Returns false if it has paused because `pauseAt` bytes are
+ * written. Throws CORRUPT_MESSAGE.
+ */
+export function decodeBlock(cursor: Cursor, pauseAt = cursor.target.length): boolean {
   while (cursor.position < cursor.end) {
+    if (cursor.written > pauseAt) return false
     const token = readByte(cursor)
     const literals = readLength(cursor, token >>> 4)
     if (literals > 0) copyLiteral(cursor, literals)
-    if (cursor.position === cursor.end) return
+    if (cursor.position === cursor.end) return true
     const low = readByte(cursor)
     const distance = low | (readByte(cursor) << 8)
     copyMatch(cursor, distance, readLength(cursor, token & 15) + MIN_MATCH)
@@ -36,6 +41,7 @@ function readLength(cursor: Cursor, nibble: number): number {
   for (;;) {
     const byte = readByte(cursor)
     length += byte
+    if (length > LARGEST_BLOCK_BYTES) throw damaged(cursor, 'has a sequence that is longer than any block')
     if (byte < 255) return length
   }
 }

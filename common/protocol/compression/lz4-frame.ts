@@ -17,6 +17,9 @@ import { OutputBoundError } from './output-bound.ts'
 const MAGIC = 0x184d2204
 const VERSION_MASK = 0xc0
 const VERSION = 0x40
+/** Of the flags and the block size together. */
+const RESERVED_BITS = 0x028f
+const INDEPENDENT_BLOCKS = 0x20
 const BLOCK_CHECKSUMS = 0x10
 const CONTENT_SIZE = 0x08
 const DICTIONARY = 0x01
@@ -57,7 +60,7 @@ interface FrameHeader {
   readonly sizeBytes: number
 }
 
-/** Decodes a frame, one block per step. Throws CORRUPT_MESSAGE, and OutputBoundError if the result exceeds `maxBytes`. */
+/** Decodes a frame, about 64 KiB per step. Throws CORRUPT_MESSAGE, and OutputBoundError if the result exceeds `maxBytes`. */
 export function* decodeFrame(bytes: Buffer, maxBytes: number): Generator<void, Buffer> {
   const header = readHeader(bytes)
   const bound = outputBound(bytes, header)
@@ -71,7 +74,7 @@ export function* decodeFrame(bytes: Buffer, maxBytes: number): Generator<void, B
     cursor.position = block.start
     cursor.end = block.start + block.sizeBytes
     if (block.isStored) copyLiteral(cursor, block.sizeBytes)
-    else decodeBlock(cursor)
+    else while (!decodeBlock(cursor, cursor.written + BLOCK_BYTES)) yield
     yield
   }
   return target.subarray(0, cursor.written)
@@ -114,7 +117,8 @@ function* blocksOf(bytes: Buffer, header: FrameHeader): Generator<Block, void> {
   for (;;) {
     if (position + 4 > bytes.length) throw corrupt('has no end mark')
     const word = bytes.readUInt32LE(position)
-    if (word === 0) return
+    // Java ends the frame at an empty stored block, while the format lets further blocks follow.
+    if (word === 0 || (word === STORED && position + 8 > bytes.length)) return
     const isStored = word >= STORED
     const sizeBytes = isStored ? word - STORED : word
     const start = position + 4
@@ -129,3 +133,27 @@ function* blocksOf(bytes: Buffer, header: FrameHeader): Generator<Block, void> {
 function corrupt(what: string): KafkaError {
   return new KafkaError('CORRUPT_MESSAGE', `the LZ4 frame ${what}`)
 }
+
+/** Throws CORRUPT_MESSAGE for a header that our decoder takes, but that stops Java's consumers. */
+export function checkHeaderLikeJava(bytes: Buffer): void {
+  const { sizeBytes } = readHeader(bytes)
+  if ((bytes[4]! & INDEPENDENT_BLOCKS) === 0) throw corrupt('has dependent blocks, which Java cannot read')
+  if ((bytes.readUInt16BE(4) & RESERVED_BITS) !== 0) throw corrupt('has reserved bits in its header')
+  if (bytes.length < sizeBytes || bytes[sizeBytes - 1] !== headerChecksum(bytes, 4, sizeBytes - 1))
+    throw corrupt('has a wrong header checksum')
+}
+
+/** The second byte of xxHash32, for fewer than 16 bytes. */
+function headerChecksum(bytes: Buffer, start: number, end: number): number {
+  const { imul } = Math
+  let hash = 0x165667b1 + end - start
+  let at = start
+  for (; at + 4 <= end; at += 4)
+    hash = imul(rotated(hash + imul(bytes.readInt32LE(at), 0xc2b2ae3d), 17), 0x27d4eb2f)
+  for (; at < end; at++) hash = imul(rotated(hash + imul(bytes[at]!, 0x165667b1), 11), 0x9e3779b1)
+  hash = imul(hash ^ (hash >>> 15), 0x85ebca77)
+  hash = imul(hash ^ (hash >>> 13), 0xc2b2ae3d)
+  return ((hash ^ (hash >>> 16)) >>> 8) & 0xff
+}
+
+const rotated = (word: number, bits: number): number => (word << bits) | (word >>> (32 - bits))

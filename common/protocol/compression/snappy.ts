@@ -78,18 +78,28 @@ export function* decodeSnappy(bytes: Buffer, maxBytes: number): Generator<void, 
   return target
 }
 
-function isFramed(bytes: Buffer): boolean {
-  return bytes.length >= FRAME_HEADER.length && bytes.subarray(0, FRAME_MAGIC.length).equals(FRAME_MAGIC)
+function isFramed(bytes: Buffer, position = 0): boolean {
+  if (bytes.length < position + FRAME_HEADER.length) return false
+  for (let index = 0; index < FRAME_MAGIC.length; index++) {
+    if (bytes[position + index] !== FRAME_MAGIC[index]) return false
+  }
+  return true
+}
+
+function nothingUpTo(end: number): Block {
+  return { start: end, end, outputBytes: 0 }
 }
 
 function bareBlock(bytes: Buffer, position: number): Block {
   return readBlock(bytes, position, bytes.length)
 }
 
+/** As in Java, a further header and up to three bytes at the end hold nothing. */
 function framedBlock(bytes: Buffer, position: number): Block {
-  if (position + 4 > bytes.length) throw corrupt(`ends inside a size at byte ${position}`)
   const start = position + 4
+  if (start > bytes.length) return nothingUpTo(bytes.length)
   const size = bytes.readInt32BE(position)
+  if (size < 0 && isFramed(bytes, position)) return nothingUpTo(position + FRAME_HEADER.length)
   if (size < 0 || size > bytes.length - start)
     throw corrupt(
       `has a block of ${size} bytes at byte ${position}, of which ${bytes.length - start} are there`,
