@@ -31,6 +31,7 @@ export interface TopicKeyRow extends KeyRow {
 
 /** Apache Kafka lacks these keys, so its tools do not expect them. */
 export const OWN_TOPIC_KEYS: readonly string[] = [
+  'compression.check.enable',
   'encryption.key',
   'remote.log.download.on.disable',
   ...Object.keys(TOPIC_BACKUP_KEYS),
@@ -52,6 +53,12 @@ export const TOPIC_KEYS = {
     values: ['uncompressed', 'zstd', 'lz4', 'snappy', 'gzip', 'producer'],
     broker: [{ key: 'compression.type' }],
     doc: 'Compression codec of the records on disk. With "producer", records keep the codec that the producer chose.',
+  },
+  'compression.check.enable': {
+    type: 'boolean',
+    default: true,
+    broker: [{ key: 'compression.check.enable' }],
+    doc: "Whether the leader decompresses producers' batches to check their records, as Apache Kafka does. false saves CPU time, but one broken batch can then stop the consumers of its partition.",
   },
   'compression.gzip.level': {
     type: 'int',

@@ -12,6 +12,7 @@ import type { BatchView } from './record-batch.ts'
 
 /** Limit on the decompressed size of a batch, because a small batch must not fill the memory. */
 export const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
+const MAX_SKIMMED_HEADERS = 100_000
 
 /**
  * Decompresses the records of a complete batch. Throws CORRUPT_MESSAGE if they cannot be read, and OutputBoundError
@@ -31,6 +32,7 @@ export function recordsOf(batch: BatchView, maxBytes: number = MAX_DECOMPRESSED_
 export class RecordCursor {
   readonly bytes: Buffer
   readonly #count: number
+  readonly #skims: boolean
   #index = -1
   #position: number
 
@@ -49,8 +51,13 @@ export class RecordCursor {
   headerCount = 0
   #headersStart = 0
 
-  /** `bytes`: the decompressed records, from `start` on. */
-  constructor(bytes: Buffer, recordCount: number, start = 0) {
+  /**
+   * `bytes`: the decompressed records, from `start` on. A cursor that `skims` reads them as Apache Kafka checks a
+   * compressed batch: it follows the fields of a record and ignores its length, so `end` means nothing. It throws
+   * MESSAGE_TOO_LARGE at a record whose headers would block the event loop.
+   */
+  constructor(bytes: Buffer, recordCount: number, start = 0, skims = false) {
+    this.#skims = skims
     this.#position = start
     this.bytes = bytes
     this.#count = recordCount
@@ -109,7 +116,8 @@ export class RecordCursor {
     this.#index += 1
     if (this.#index >= this.#count) return false
     this.start = this.#position
-    const size = this.#varint()
+    const length = this.#varint()
+    const size = this.#skims ? this.remainingBytes : length
     this.bodyStart = this.#position
     this.end = this.#position + size
     if (size < 0 || this.end > this.bytes.length) this.#fail(`has ${size} bytes, more than there are`)
@@ -126,7 +134,7 @@ export class RecordCursor {
     this.headerCount = this.#varint()
     this.#headersStart = this.#position
     if (this.headerCount !== 0) this.#skipHeaders()
-    if (this.#position !== this.end) {
+    if (this.#position !== this.end && !this.#skims) {
       this.#fail(`has fields of ${this.#position - this.bodyStart} bytes, its length says ${size}`)
     }
     return true
@@ -144,7 +152,10 @@ export class RecordCursor {
   }
 
   #skipHeaders(): void {
-    if (this.headerCount < 0) this.#fail(`has ${this.headerCount} headers`)
+    if (this.headerCount < 0 || this.headerCount > this.remainingBytes)
+      this.#fail(`has ${this.headerCount} headers`)
+    if (this.#skims && this.headerCount > MAX_SKIMMED_HEADERS)
+      throw new KafkaError('MESSAGE_TOO_LARGE', `a record has ${this.headerCount} headers`)
     for (let left = this.headerCount; left > 0; left--) {
       const keyLength = this.#varint()
       if (keyLength < 0) this.#fail('has a header without a key')

@@ -21,6 +21,7 @@ import { Produce } from '../../common/protocol/apis/produce.ts'
 import { UpdateFeatures } from '../../common/protocol/apis/update-features.ts'
 import { WriteTxnMarkers } from '../../common/protocol/apis/write-txn-markers.ts'
 import { errorName } from '../../common/protocol/errors.ts'
+import { encodeBatch } from '../../common/protocol/record-codec.ts'
 import { Peer } from '../../broker/network/peer.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { crowdedBatch } from '../support/crowded-batch.ts'
@@ -69,6 +70,28 @@ async function outcomeOf(
 }
 
 const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const
+
+test.each(codecs)('%s batches for many partitions are checked in many turns', async (codec) => {
+  const name = `wide-${codec}`
+  await client.createTopic(name, { partitions: 60, replicationFactor: 1 })
+  await client.waitUntilServed(name)
+  const headers = Array.from({ length: 1000 }, () => ({ key: '', value: null }))
+  const record = { timestamp: Date.now(), key: null, value: null, headers }
+  const records = encodeBatch(
+    Array.from({ length: 500 }, () => record),
+    { codec },
+  )
+  const topicData = [{ name, partitionData: Array.from({ length: 60 }, (_, index) => ({ index, records })) }]
+  const produce = async (): Promise<void> => {
+    const { responses } = await client.send(broker.address, Produce, 9, {
+      acks: 1,
+      timeoutMs: 30_000,
+      topicData,
+    })
+    expect(responses[0]!.partitionResponses.filter(({ errorCode }) => errorCode !== 0)).toEqual([])
+  }
+  expect(await longestTurnMs(produce, 1)).toBeLessThan(LONGEST_TURN_MS)
+})
 
 describe.each([
   ['stored as it comes', {}],

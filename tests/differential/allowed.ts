@@ -71,6 +71,12 @@ export const ALLOWED: readonly Allowed[] = [
     reason: 'Apache Kafka trips over the number; here the error says that the batch is wrong',
   },
   {
+    case: 'produce: compressed, broken *',
+    path: '*.errorCode',
+    ours: ['INVALID_RECORD'],
+    reason: 'Apache Kafka trips over the bytes; here the error says that the batch is wrong',
+  },
+  {
     case: 'produce: a codec that the bytes are not in',
     path: '*.errorCode',
     reason: 'Apache Kafka trips over the bytes; here the error says that the batch is wrong',

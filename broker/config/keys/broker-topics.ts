@@ -68,6 +68,12 @@ export const TOPIC_DEFAULT_KEYS = {
     dynamic: 'cluster',
     doc: 'Compression codec of the records on disk. With "producer", records keep the codec that the producer chose.',
   },
+  'compression.check.enable': {
+    type: 'boolean',
+    default: true,
+    dynamic: 'cluster',
+    doc: "Whether the leader decompresses producers' batches to check their records, as Apache Kafka does. false saves CPU time, but one broken batch can then stop the consumers of its partition.",
+  },
   'compression.gzip.level': {
     type: 'int',
     default: -1,

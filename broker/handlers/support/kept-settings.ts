@@ -43,9 +43,11 @@ const PROTECTIONS = new Map<BrokerKey, LosesMore>([
   ],
 ])
 
-/** The topic settings of our own protect records, except for one that only turns the backup off. */
+/** The topic settings of our own protect records, except for those that only turn the backup or a check off. */
 export function keptTopicKeys(current: Settings): readonly string[] {
-  return OWN_TOPIC_KEYS.filter((key) => key !== 'backup.enable' || current.has(GUARD_KEY))
+  return OWN_TOPIC_KEYS.filter(
+    (key) => key !== 'compression.check.enable' && (key !== 'backup.enable' || current.has(GUARD_KEY)),
+  )
 }
 
 /** `cluster` has the settings of all brokers if `current` are those of one broker. */

@@ -1,14 +1,9 @@
 /**
  * Prepares the batches of clients for the log: checks them, and recompresses them if the topic has another codec.
  *
- * Most batches are ready at once. A large batch is prepared in the background, while the broker serves other
- * requests. Later batches for the partition then wait for it, so the log keeps the order in which they arrived.
- *
- * A compressed batch is decompressed only if the topic needs to see its records: to check keys (compaction) or
- * earliest timestamps, or to change the codec. Otherwise its header is enough. Uncompressed records are always
- * checked (docs/design/requests.md).
+ * Most batches are ready in the turn in which they arrive. If one takes longer, later batches for its partition wait,
+ * so the log keeps their order. docs/design/requests.md says which records are read, and why.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { TopicConfig } from '../../config/topic-config.ts'
 import {
   type Codec,
@@ -18,23 +13,25 @@ import {
   decompress,
   decompressInBackground,
 } from '../../../common/protocol/compression.ts'
+import { checkHeaderLikeJava } from '../../../common/protocol/compression/lz4-frame.ts'
 import { OutputBoundError } from '../../../common/protocol/compression/output-bound.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import { BATCH_HEADER_BYTES, type BatchView, withCodec } from '../../../common/protocol/record-batch.ts'
+import { ownTurn } from '../../../common/protocol/steps.ts'
+import { PieceQueue } from '../../../common/runtime/event-loop.ts'
 import { SerialQueue } from '../../../common/runtime/queue.ts'
-import { checkHeader, checkSize, ownBatch } from './append-rules.ts'
+import { checkHeader, checkSize, checkUnread, ownBatch } from './append-rules.ts'
 import type { AppendOrigin } from './producer-state.ts'
-import { RecordCheck, type RecordRules, recordRules } from './record-check.ts'
+import { invalid, RecordCheck, type RecordRules, recordRules } from './record-check.ts'
 
-/**
- * Most bytes that are decompressed, checked and compressed in one turn of the event loop. They take a few
- * milliseconds.
- */
+/** Most bytes that a codec gets at once. They take a few milliseconds. */
 const MAX_BYTES_AT_ONCE = 256 * 1024
+/** Most bytes that they may become if they are only checked. */
+const MAX_CHECKED_BYTES_AT_ONCE = 1024 * 1024
 /** Most bytes that are checked in one turn of the event loop if they are not compressed. */
 const MAX_PLAIN_BYTES_AT_ONCE = 4 * 1024 * 1024
 const RECORDS_PER_TURN = 20_000
-/** A batch that decompresses to more is refused. */
+/** A batch that decompresses to more is refused if the topic needs its records, and otherwise stored unread. */
 const MAX_DECOMPRESSED_BYTES = 128 * 1024 * 1024
 
 /**
@@ -45,6 +42,11 @@ const NEVER_TOO_EARLY = -(2 ** 62)
 
 /** The whole process decompresses one large batch at a time, which limits the memory for it. */
 const largeBatches = new SerialQueue(100_000)
+/** Has at most one batch of each partition. Its clock counts bytes, so that the simulation can repeat it. */
+const smallBatches = new PieceQueue({ monotonicMs: () => workedBytes / MAX_BYTES_AT_ONCE })
+let workedBytes = 0
+/** Starting a codec takes as long as checking this many bytes. */
+const BATCH_COST_BYTES = 8 * 1024
 
 /** Records to append, with the topic's configuration and the time when they arrived. */
 export interface ToAppend {
@@ -95,30 +97,13 @@ export class AppendPreparation {
 function prepareBatch({ records, origin, config, nowMs }: ToAppend): BatchView | Promise<BatchView> {
   if (origin === 'coordinator') return ownBatch(records, config)
   const batch = checkHeader(records, config)
-  const rules = recordRules(config, nowMs)
-  checkTimestamps(batch, config, rules)
-  const work = new BatchWork(batch, config, rules)
-  if (!work.needsRecords) return batch
-  return work.atOnce() ?? work.inBackground()
-}
-
-/**
- * Checks the timestamps in the header. If a client sends LogAppendTime to a topic with CreateTime, the batch becomes
- * CreateTime.
- */
-function checkTimestamps(batch: BatchView, config: TopicConfig, { latestMs }: RecordRules): void {
   if (batch.timestampType === 'LogAppendTime') {
     if (batch.maxTimestamp < 0 || config.get('message.timestamp.type') === 'LogAppendTime') {
       throw new KafkaError('INVALID_TIMESTAMP', 'clients may not set the timestamp type LogAppendTime')
     }
     batch.setCreateTime()
   }
-  if (batch.codec !== 'none' && batch.maxTimestamp > latestMs) {
-    throw new KafkaError(
-      'INVALID_TIMESTAMP',
-      `timestamp ${batch.maxTimestamp} is later than ${latestMs}, the limit of message.timestamp.after.max.ms`,
-    )
-  }
+  return new BatchWork(batch, config, recordRules(config, nowMs)).run()
 }
 
 /** A batch whose records have to be checked or recompressed. */
@@ -128,6 +113,8 @@ class BatchWork {
   readonly #rules: RecordRules
   readonly #source: Codec
   readonly #target: Codec
+  /** The batch is compressed, and no setting of the topic needs its records. */
+  readonly #isOnlyChecked: boolean
 
   constructor(batch: BatchView, config: TopicConfig, rules: RecordRules) {
     this.#batch = batch
@@ -135,59 +122,58 @@ class BatchWork {
     this.#rules = rules
     this.#source = batch.codec ?? 'none'
     this.#target = targetCodec(config, this.#source)
+    const hasRules = rules.needsKeys || rules.earliestMs > NEVER_TOO_EARLY
+    this.#isOnlyChecked = this.#source !== 'none' && this.#source === this.#target && !hasRules
   }
 
-  get needsRecords(): boolean {
-    if (this.#source === 'none' || this.#source !== this.#target || this.#rules.needsKeys) return true
-    return this.#rules.earliestMs > NEVER_TOO_EARLY
+  /** Returns the batch, checked and in the topic's codec. */
+  run(): BatchView | Promise<BatchView> {
+    const checks = this.#config.get('compression.check.enable')
+    if (this.#isOnlyChecked && !checks) return checkUnread(this.#batch, this.#rules.latestMs)
+    if (this.#source !== 'none' || this.#target !== 'none') return this.#withCodec(checks)
+    if (this.#batch.sizeBytes > MAX_PLAIN_BYTES_AT_ONCE) return this.#inPortions()
+    const inPlace = new RecordCheck(this.#batch, this.#batch.bytes, this.#rules, BATCH_HEADER_BYTES)
+    inPlace.advance(Infinity)
+    return this.#checked(inPlace, undefined)
   }
 
-  /**
-   * Returns the batch, checked and in the topic's codec. Returns undefined if that would block the event loop for too
-   * long.
-   */
-  atOnce(): BatchView | undefined {
-    const changes = this.#source !== this.#target
-    const recordsSize = this.#batch.sizeBytes - BATCH_HEADER_BYTES
-    if (recordsSize > MAX_PLAIN_BYTES_AT_ONCE) return undefined
-    if (changes && (recordsSize > MAX_BYTES_AT_ONCE || this.#level !== undefined)) return undefined
-    if (!changes && this.#source === 'none') {
-      const inPlace = new RecordCheck(this.#batch, this.#batch.bytes, this.#rules, BATCH_HEADER_BYTES)
-      inPlace.advance(Infinity)
-      return this.#checked(inPlace, undefined)
-    }
-    const plain = this.#plainAtOnce()
-    if (plain === undefined) return undefined
-    const check = new RecordCheck(this.#batch, plain, this.#rules)
-    check.advance(Infinity)
-    return this.#checked(check, changes ? compress(this.#target, plain) : undefined)
-  }
-
-  #plainAtOnce(): Buffer | undefined {
-    if (this.#source === 'none') return this.#batch.recordBytes
-    if (this.#batch.recordBytes.length > MAX_BYTES_AT_ONCE) return undefined
+  async #withCodec(checks: boolean): Promise<BatchView> {
     try {
-      return decompress(this.#source, this.#batch.recordBytes, MAX_BYTES_AT_ONCE)
+      if (checks && this.#source === 'lz4') checkHeaderLikeJava(this.#batch.recordBytes)
+      const small = await smallBatches.run(() => this.#atOnce())
+      if (small !== undefined) return small
+      return await (this.#source === 'none' ? this.#inPortions() : largeBatches.run(() => this.#inPortions()))
     } catch (error) {
-      if (error instanceof OutputBoundError) return undefined
+      const isBeyondLimits = error instanceof KafkaError && error.error === 'MESSAGE_TOO_LARGE'
+      if (isBeyondLimits && this.#isOnlyChecked) return checkUnread(this.#batch, this.#rules.latestMs)
       throw invalid(error)
     }
   }
 
-  /** Does the work of `atOnce` in portions, with compression in other threads. */
-  inBackground(): Promise<BatchView> {
-    return this.#source === 'none' ? this.#inPortions() : largeBatches.run(() => this.#inPortions())
+  /** Returns undefined if the work would block the event loop for too long. */
+  #atOnce(): BatchView | undefined {
+    const { recordBytes } = this.#batch
+    const changes = this.#source !== this.#target
+    if (recordBytes.length > MAX_BYTES_AT_ONCE || (changes && this.#level !== undefined)) return undefined
+    let plain: Buffer | undefined
+    try {
+      plain = decompress(this.#source, recordBytes, changes ? MAX_BYTES_AT_ONCE : MAX_CHECKED_BYTES_AT_ONCE)
+    } catch (error) {
+      if (error instanceof OutputBoundError) return undefined
+      throw error
+    } finally {
+      workedBytes += BATCH_COST_BYTES + recordBytes.length + (plain?.length ?? MAX_CHECKED_BYTES_AT_ONCE)
+    }
+    const check = new RecordCheck(this.#batch, plain, this.#rules, 0, this.#isOnlyChecked)
+    check.advance(Infinity)
+    return this.#checked(check, changes ? compress(this.#target, plain) : undefined)
   }
 
   async #inPortions(): Promise<BatchView> {
-    const { recordBytes } = this.#batch
-    const plain = await decompressInBackground(this.#source, recordBytes, MAX_DECOMPRESSED_BYTES).catch(
-      (error: unknown) => {
-        throw invalid(error)
-      },
-    )
-    const check = new RecordCheck(this.#batch, plain, this.#rules)
-    while (!check.advance(RECORDS_PER_TURN)) await nextTurn()
+    await ownTurn()
+    const plain = await decompressInBackground(this.#source, this.#batch.recordBytes, MAX_DECOMPRESSED_BYTES)
+    const check = new RecordCheck(this.#batch, plain, this.#rules, 0, this.#isOnlyChecked)
+    while (!check.advance(RECORDS_PER_TURN)) await ownTurn()
     if (this.#source === this.#target) return this.#checked(check, undefined)
     return this.#checked(check, await compressInBackground(this.#target, plain, this.#level))
   }
@@ -220,13 +206,4 @@ function targetCodec(config: TopicConfig, source: Codec): Codec {
   const type = config.get('compression.type')
   if (type === 'producer') return source
   return type === 'uncompressed' ? 'none' : type
-}
-
-/**
- * Turns CORRUPT_MESSAGE into INVALID_RECORD. Clients retry after CORRUPT_MESSAGE, but this batch has the right
- * checksum and would fail every time.
- */
-function invalid(error: unknown): unknown {
-  const isCorrupt = error instanceof KafkaError && error.error === 'CORRUPT_MESSAGE'
-  return isCorrupt ? new KafkaError('INVALID_RECORD', error.detail) : error
 }

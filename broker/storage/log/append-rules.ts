@@ -37,7 +37,7 @@ export function checkHeader(records: Buffer, config: TopicConfig): BatchView {
   if (!batch.isIntact()) {
     throw new KafkaError('CORRUPT_MESSAGE', 'the checksum of the batch does not match its content')
   }
-  const problem = headerProblem(batch) ?? codecProblem(batch)
+  const problem = headerProblem(batch)
   if (problem !== undefined) throw new KafkaError('INVALID_RECORD', problem)
   return batch
 }
@@ -123,6 +123,7 @@ function corrupt(what: string): KafkaError {
 }
 
 function headerProblem(batch: BatchView): string | undefined {
+  if (batch.codec === undefined) return `attributes ${batch.attributes} name a codec that does not exist`
   if (batch.isControl) return 'clients may not write control batches'
   if ((batch.attributes & SEALED) !== 0)
     return 'clients may not set bit 14 of the attributes, which marks sealed batches'
@@ -137,14 +138,16 @@ function headerProblem(batch: BatchView): string | undefined {
   return undefined
 }
 
-function codecProblem(batch: BatchView): string | undefined {
-  const { codec } = batch
-  if (codec === 'none') return undefined
-  if (codec === undefined) return `attributes ${batch.attributes} name a codec that does not exist`
-  const beginning = BEGINNINGS[codec]
-  if (beginning === undefined || batch.recordBytes.subarray(0, beginning.length).equals(beginning))
-    return undefined
-  return `its records are not what its attributes say: ${codec}`
+/** Returns a compressed batch whose records the broker does not read. Throws INVALID_RECORD or INVALID_TIMESTAMP. */
+export function checkUnread(batch: BatchView, latestMs: number): BatchView {
+  const beginning = BEGINNINGS[batch.codec!]
+  if (beginning !== undefined && !batch.recordBytes.subarray(0, beginning.length).equals(beginning))
+    throw new KafkaError('INVALID_RECORD', `its records are not what its attributes say: ${batch.codec}`)
+  if (batch.maxTimestamp <= latestMs) return batch
+  throw new KafkaError(
+    'INVALID_TIMESTAMP',
+    `timestamp ${batch.maxTimestamp} is later than ${latestMs}, the limit of message.timestamp.after.max.ms`,
+  )
 }
 
 /**

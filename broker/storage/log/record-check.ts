@@ -45,10 +45,10 @@ export class RecordCheck {
   #errorCount = 0
   #hasTimestampError = false
 
-  /** `plain` has the uncompressed records, from `start` on. */
-  constructor(batch: BatchView, plain: Buffer, rules: RecordRules, start = 0) {
+  /** `plain` has the uncompressed records, from `start` on. `skims`: see RecordCursor. */
+  constructor(batch: BatchView, plain: Buffer, rules: RecordRules, start = 0, skims = false) {
     this.#batch = batch
-    this.#cursor = new RecordCursor(plain, batch.recordCount, start)
+    this.#cursor = new RecordCursor(plain, batch.recordCount, start, skims)
     this.#rules = rules
     this.#baseTimestamp = batch.baseTimestamp
   }
@@ -59,20 +59,18 @@ export class RecordCheck {
   }
 
   /**
-   * Checks the next `count` records. Returns true if they were the last ones. Throws INVALID_RECORD or
+   * Checks the next `count` records and headers. Returns true after the last record. Throws INVALID_RECORD or
    * INVALID_TIMESTAMP. For errors of single records, that is an InvalidRecordsError which names them.
    */
   advance(count: number): boolean {
     try {
-      for (let left = count; left > 0; left--) {
+      for (let left = count; left > 0; left -= 1 + this.#cursor.headerCount) {
         if (!this.#cursor.next()) return this.#finish()
         this.#checkRecord()
       }
       return false
     } catch (error) {
-      if (!(error instanceof KafkaError) || error.error !== 'CORRUPT_MESSAGE') throw error
-      // Clients retry after CORRUPT_MESSAGE, but this batch has the right checksum and would fail every time.
-      throw new KafkaError('INVALID_RECORD', error.detail)
+      throw invalid(error)
     }
   }
 
@@ -120,4 +118,10 @@ export class RecordCheck {
     }
     return true
   }
+}
+
+/** Clients retry after CORRUPT_MESSAGE, but this batch has the right checksum and would fail every time. */
+export function invalid(error: unknown): unknown {
+  const isCorrupt = error instanceof KafkaError && error.error === 'CORRUPT_MESSAGE'
+  return isCorrupt ? new KafkaError('INVALID_RECORD', error.detail) : error
 }

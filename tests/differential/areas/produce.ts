@@ -3,6 +3,7 @@ import { InitProducerId } from '../../../common/protocol/apis/init-producer-id.t
 import { Produce } from '../../../common/protocol/apis/produce.ts'
 import { crc32c } from '../../../common/protocol/crc32c.ts'
 import { encodeBatch } from '../../../common/protocol/record-codec.ts'
+import { BROKEN, ODD } from '../../support/odd-batches.ts'
 import { batchOfTexts } from '../../support/records.ts'
 import { type Area, ask, eventually, type Step, unanswered } from '../case.ts'
 import type { Scene } from '../scene.ts'
@@ -149,6 +150,8 @@ const cases: Area['cases'] = {
   gzip: send(batchOfTexts(['a', 'b'], { timestamp: T0, codec: 'gzip' })),
   zstd: send(batchOfTexts(['a', 'b'], { timestamp: T0, codec: 'zstd' })),
   'zstd in version 3': send(batchOfTexts(['a', 'b'], { timestamp: T0, codec: 'zstd' }), { version: 3 }),
+  ...sendEach('compressed, odd', ODD),
+  ...sendEach('compressed, broken', BROKEN),
   'an internal topic': send(one, { topic: '__consumer_offsets' }),
   'a producer id': newProducer,
   'a producer id for an id and no epoch': ask(InitProducerId, 4, {
@@ -206,6 +209,7 @@ export const produce: Area = {
     log: { partitions: 2 },
     // For batches that one broker may accept and the other may refuse.
     refused: {},
+    compressed: {},
     small: { configs: { 'max.message.bytes': '1000' } },
     compacted: { configs: { 'cleanup.policy': 'compact' } },
     recent: {
@@ -214,4 +218,10 @@ export const produce: Area = {
     'append-time': { configs: { 'message.timestamp.type': 'LogAppendTime' } },
   },
   cases,
+}
+
+function sendEach(kind: string, batches: Readonly<Record<string, Buffer>>): Area['cases'] {
+  return Object.fromEntries(
+    Object.entries(batches).map(([name, batch]) => [`${kind} ${name}`, send(batch, { topic: 'compressed' })]),
+  )
 }

@@ -12,10 +12,12 @@ import { InvalidRecordsError } from '../../../../common/protocol/record-errors.t
 import { AppendPreparation } from '../../../../broker/storage/log/append-preparation.ts'
 import type { AppendOrigin } from '../../../../broker/storage/log/producer-state.ts'
 import { storageConfig } from '../../../support/log-scene.ts'
-import { batchOfBytes, rawRecord, resealed } from '../../../support/raw-records.ts'
+import { BROKEN, ODD, WRITTEN_MS } from '../../../support/odd-batches.ts'
+import { batchOfBytes, rawRecord, resealed, varint } from '../../../support/raw-records.ts'
 
 const NOW_MS = 1_700_000_000_000
 const MiB = 1024 * 1024
+const UNCHECKED = { 'compression.check.enable': 'false' }
 
 // Large batches take long on a busy machine.
 jest.setTimeout(240_000)
@@ -145,10 +147,81 @@ const recordsToJudge: [string, string, Buffer][] = [
 ]
 
 test.each(recordsToJudge)('checks each record of a batch: %s gives %s', async (_what, error, records) => {
-  expect(await errorOf(bytes(records))).toBe(error)
-  // The broker decompresses records only if a setting requires it.
-  expect(await errorOf(bytes(records, 'gzip'))).toBe('NONE')
-  expect(await errorOf(bytes(records, 'gzip'), { 'compression.type': 'zstd' })).toBe(error)
+  expect(await errorOf(bytes(records), UNCHECKED)).toBe(error)
+  expect(await errorOf(bytes(records, 'gzip'), UNCHECKED)).toBe('NONE')
+  expect(await errorOf(bytes(records, 'gzip'), { ...UNCHECKED, 'compression.type': 'zstd' })).toBe(error)
+})
+
+describe('the check of compressed batches', () => {
+  test.each(Object.entries(ODD))('takes %s', async (_name, batch) => {
+    const prepared = await prepare(Buffer.from(batch))
+    expect(prepared.recordBytes.equals(batch.subarray(61))).toBe(true)
+    expect([prepared.maxTimestamp, prepared.isIntact()]).toEqual([WRITTEN_MS, true])
+  })
+
+  test.each(Object.entries(BROKEN))('refuses %s, unless it is off', async (_name, batch) => {
+    expect(await errorOf(batch)).toBe('INVALID_RECORD')
+    expect(await errorOf(batch, UNCHECKED)).toBe('NONE')
+  })
+
+  test('finds a late record that the header hides', async () => {
+    expect(await errorOf(bytes(rawRecord({ timestampDelta: 3_600_001 }), 'zstd'))).toBe('INVALID_TIMESTAMP')
+  })
+
+  test('leaves the checks of the header if it is off', async () => {
+    const late = batchOf([{ timestamp: NOW_MS + 3_600_001 }], { codec: 'gzip' })
+    expect(await errorOf(late, UNCHECKED)).toBe('INVALID_TIMESTAMP')
+    expect(
+      await errorOf(
+        changed((batch) => batch.writeInt16BE(1, 21)),
+        UNCHECKED,
+      ),
+    ).toBe('INVALID_RECORD')
+  })
+
+  test.each(CODECS.slice(1))('covers large batches in %s', async (codec) => {
+    const plain = batchOf([{ value: 'large '.repeat(MiB / 2) }]).subarray(61)
+    expect(await errorOf(bytes(plain, codec))).toBe('NONE')
+    expect(await errorOf(bytes(plain, codec, 2))).toBe('INVALID_RECORD')
+  })
+
+  test('takes a large gzip batch before junk', async () => {
+    const packed = batchOf([{ value: 'large '.repeat(MiB / 2) }], { codec: 'gzip' }).subarray(61)
+    const options = { codec: 'gzip', compressed: true, timestamp: NOW_MS } as const
+    expect(await errorOf(batchOfBytes(Buffer.concat([packed, Buffer.from('junk')]), options))).toBe('NONE')
+  })
+
+  test.each([
+    ['130 MiB', () => Buffer.alloc(130 * MiB)],
+    [
+      'a million headers in a record',
+      () => Buffer.concat([Buffer.from([0, 0, 0, 0, 1, 1, ...varint(MiB)]), Buffer.alloc(3 * MiB)]),
+    ],
+  ])('stores a batch with %s unchecked', async (_name, plain) => {
+    const batch = bytes(plain(), 'zstd')
+    expect((await prepare(Buffer.from(batch))).bytes.equals(batch)).toBe(true)
+  })
+
+  test.each([200_000, 2 * MiB])(
+    'spreads batches of %i bytes over turns, and keeps their order',
+    async (size) => {
+      const partitions = Array.from({ length: 10 }, () => new AppendPreparation())
+      const batches = [batchOf([{ value: 'x'.repeat(size) }], { codec: 'lz4' }), one({ codec: 'lz4' }), one()]
+      const config = storageConfig.topic(new Map())
+      const orders = partitions.map((): number[] => [])
+      const all = partitions.flatMap((preparation, partition) =>
+        batches.map(async (records, index) =>
+          preparation.run({ records, origin: 'client', config, nowMs: NOW_MS }, () =>
+            orders[partition]!.push(index),
+          ),
+        ),
+      )
+      await nextTurn()
+      expect(orders.at(-1)).toEqual([])
+      await Promise.all(all)
+      expect(orders).toEqual(partitions.map(() => [0, 1, 2]))
+    },
+  )
 })
 
 test('refuses records without a key for a compacted topic, and names each of them', async () => {
