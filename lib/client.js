@@ -3925,6 +3925,28 @@ var import_promises7 = __toESM(require_promises(), 1);
 var import_node_util3 = __toESM(require_node_util(), 1);
 var import_node_zlib = __toESM(require_node_zlib(), 1);
 
+// common/protocol/compression/gzip-member.ts
+init_node_20();
+var MAGIC = 2067208;
+var HEADER_BYTES = 10;
+var TRAILER_BYTES = 8;
+var HEADER_CHECKSUM = 2;
+var EXTRA = 4;
+var NAME = 8;
+var COMMENT = 16;
+function deflatedPart(bytes) {
+  const flags = bytes[3] ?? 0;
+  let position = HEADER_BYTES;
+  if ((flags & EXTRA) !== 0) position += 2 + bytes.readUInt16LE(position);
+  for (const text of [NAME, COMMENT]) if ((flags & text) !== 0) position = bytes.indexOf(0, position) + 1;
+  return bytes.subarray((flags & HEADER_CHECKSUM) === 0 ? position : position + 2);
+}
+function withoutJunk(bytes, deflatedBytes, error) {
+  const rest = deflatedPart(bytes).subarray(deflatedBytes + TRAILER_BYTES);
+  if (rest.length === 0 || rest.length >= HEADER_BYTES && rest.readUIntBE(0, 3) === MAGIC) throw error;
+  return bytes.subarray(0, -rest.length);
+}
+
 // common/protocol/compression/lz4-frame.ts
 init_node_20();
 init_errors();
@@ -3954,11 +3976,24 @@ function copyMatch(cursor2, distance, size) {
   if (size > target.length - written) throw cursor2.tooMuch();
   if (size > 48 && distance >= size) target.copyWithin(written, written - distance, written - distance + size);
   else if (size > 48 && distance === 1) target.fill(target[written - 1], written, written + size);
+  else if (size > 256) target.fill(target.subarray(written - distance, written), written, written + size);
   else for (let index = written; index < written + size; index++) target[index] = target[index - distance];
   cursor2.written = written + size;
 }
 function damaged(cursor2, what) {
   return new KafkaError("CORRUPT_MESSAGE", `the compressed block ${what} (at byte ${cursor2.position})`);
+}
+var SHORT_BYTES = 80;
+function viewOf({ buffer, byteOffset, length }) {
+  return new DataView(buffer, byteOffset, length);
+}
+function copyWords(source, from, target, to, size) {
+  let index = 0;
+  do {
+    target.setInt32(to + index, source.getInt32(from + index, true), true);
+    target.setInt32(to + index + 4, source.getInt32(from + index + 4, true), true);
+    index += 8;
+  } while (index < size);
 }
 
 // common/protocol/compression/lz4-block.ts
@@ -3967,18 +4002,48 @@ var MIN_MATCH = 4;
 var LAST_LITERALS = 5;
 var LAST_MATCH_START = 12;
 var MAX_DISTANCE = 65535;
+var LARGEST_BLOCK_BYTES = 4 * 1024 * 1024;
 var HASH_BITS = 14;
-function decodeBlock(cursor2) {
+function decodeBlock(cursor2, pauseAt = cursor2.target.length) {
   while (cursor2.position < cursor2.end) {
+    decodeShortSequences(cursor2, pauseAt);
+    if (cursor2.written > pauseAt) return false;
     const token = readByte(cursor2);
     const literals = readLength2(cursor2, token >>> 4);
     if (literals > 0) copyLiteral(cursor2, literals);
-    if (cursor2.position === cursor2.end) return;
+    if (cursor2.position === cursor2.end) return true;
     const low = readByte(cursor2);
     const distance = low | readByte(cursor2) << 8;
     copyMatch(cursor2, distance, readLength2(cursor2, token & 15) + MIN_MATCH);
   }
   throw damaged(cursor2, "ends with a match");
+}
+function decodeShortSequences(cursor2, pauseAt) {
+  const source = cursor2.sourceView ??= viewOf(cursor2.source);
+  const target = cursor2.targetView ??= viewOf(cursor2.target);
+  const lastPosition = cursor2.end - SHORT_BYTES;
+  const lastWritten = Math.min(pauseAt, cursor2.target.length - 2 * SHORT_BYTES);
+  const { blockStart = 0 } = cursor2;
+  let { position, written } = cursor2;
+  while (position < lastPosition && written < lastWritten) {
+    const token = source.getUint8(position);
+    let next = position + 1;
+    let literals = token >>> 4;
+    if (literals === 15) literals += source.getUint8(next++);
+    if (literals > 64) break;
+    copyWords(source, next, target, written, literals);
+    const distance = source.getUint16(next + literals, true);
+    next += literals + 2;
+    let size = (token & 15) + MIN_MATCH;
+    if (size === 15 + MIN_MATCH) size += source.getUint8(next++);
+    const matchAt = written + literals;
+    if (size > 64 || distance < 4 || distance > matchAt - blockStart) break;
+    copyWords(target, matchAt - distance, target, matchAt, size);
+    position = next;
+    written = matchAt + size;
+  }
+  cursor2.position = position;
+  cursor2.written = written;
 }
 function readLength2(cursor2, nibble) {
   if (nibble < 15) return nibble;
@@ -3986,6 +4051,7 @@ function readLength2(cursor2, nibble) {
   for (; ; ) {
     const byte = readByte(cursor2);
     length += byte;
+    if (length > LARGEST_BLOCK_BYTES) throw damaged(cursor2, "has a sequence that is longer than any block");
     if (byte < 255) return length;
   }
 }
@@ -4108,13 +4174,14 @@ var OutputBoundError = class extends KafkaError {
 };
 
 // common/protocol/compression/lz4-frame.ts
-var MAGIC = 407708164;
+var MAGIC2 = 407708164;
 var VERSION_MASK = 192;
 var VERSION = 64;
 var BLOCK_CHECKSUMS = 16;
 var CONTENT_SIZE = 8;
 var DICTIONARY = 1;
 var STORED = 2147483648;
+var STEP_BLOCKS = 1024;
 var BLOCK_BYTES2 = 64 * 1024;
 var HEADER = Buffer.from([4, 34, 77, 24, 96, 64, 130]);
 var FAST_LEVEL = 9;
@@ -4140,28 +4207,32 @@ function* encodeFrame(bytes, level = FAST_LEVEL) {
 }
 function* decodeFrame(bytes, maxBytes) {
   const header = readHeader(bytes);
-  const bound = outputBound(bytes, header);
+  const bound = yield* outputBound(bytes, header);
   const target = Buffer.allocUnsafe(Math.min(bound, maxBytes));
   const tooMuch = () => bound > maxBytes ? new OutputBoundError(maxBytes) : corrupt("has a block that is larger than its header allows");
   const cursor2 = { source: bytes, position: 0, end: 0, target, written: 0, tooMuch };
-  for (const block of blocksOf(bytes, header)) {
+  let pauseAt = BLOCK_BYTES2;
+  for (const block = new Blocks(bytes, header); block.next(); ) {
     cursor2.position = block.start;
     cursor2.end = block.start + block.sizeBytes;
     if (block.isStored) copyLiteral(cursor2, block.sizeBytes);
-    else decodeBlock(cursor2);
+    else while (!decodeBlock(cursor2, cursor2.written + BLOCK_BYTES2)) yield;
+    if (cursor2.written < pauseAt && block.count % STEP_BLOCKS !== 0) continue;
+    pauseAt = cursor2.written + BLOCK_BYTES2;
     yield;
   }
   return target.subarray(0, cursor2.written);
 }
-function outputBound(bytes, header) {
+function* outputBound(bytes, header) {
   let bound = 0;
-  for (const { sizeBytes, isStored } of blocksOf(bytes, header)) {
-    bound += isStored ? sizeBytes : Math.min(header.maxBlockBytes, sizeBytes * 255);
+  for (const block = new Blocks(bytes, header); block.next(); ) {
+    bound += block.isStored ? block.sizeBytes : Math.min(header.maxBlockBytes, block.sizeBytes * 255);
+    if (block.count % STEP_BLOCKS === 0) yield;
   }
   return bound;
 }
 function readHeader(bytes) {
-  if (bytes.length < HEADER.length || bytes.readUInt32LE(0) !== MAGIC) throw corrupt("does not begin as one");
+  if (bytes.length < HEADER.length || bytes.readUInt32LE(0) !== MAGIC2) throw corrupt("does not begin as one");
   const flags = bytes[4];
   if ((flags & VERSION_MASK) !== VERSION) throw corrupt(`has the version ${flags >>> 6}; only 1 exists`);
   if ((flags & DICTIONARY) !== 0) throw corrupt("needs a dictionary");
@@ -4173,22 +4244,38 @@ function readHeader(bytes) {
     sizeBytes: HEADER.length + ((flags & CONTENT_SIZE) === 0 ? 0 : 8)
   };
 }
-function* blocksOf(bytes, header) {
-  let position = header.sizeBytes;
-  for (; ; ) {
-    if (position + 4 > bytes.length) throw corrupt("has no end mark");
-    const word = bytes.readUInt32LE(position);
-    if (word === 0) return;
-    const isStored = word >= STORED;
-    const sizeBytes = isStored ? word - STORED : word;
-    const start = position + 4;
-    if (sizeBytes > header.maxBlockBytes)
-      throw corrupt(`has a block of ${sizeBytes} bytes at byte ${position}`);
-    if (sizeBytes > bytes.length - start) throw corrupt(`ends inside its block at byte ${position}`);
-    yield { start, sizeBytes, isStored };
-    position = start + sizeBytes + (header.hasBlockChecksums ? 4 : 0);
+var Blocks = class {
+  #bytes;
+  #header;
+  #position;
+  count = 0;
+  start = 0;
+  sizeBytes = 0;
+  isStored = false;
+  constructor(bytes, header) {
+    this.#bytes = bytes;
+    this.#header = header;
+    this.#position = header.sizeBytes;
   }
-}
+  /** Moves to the next block. Returns false at the end mark. */
+  next() {
+    const position = this.#position;
+    const left = this.#bytes.length - position - 4;
+    if (left < 0) throw corrupt("has no end mark");
+    const word = this.#bytes.readInt32LE(position);
+    const sizeBytes = word & ~STORED;
+    if (word === 0 || sizeBytes === 0 && left < 4) return false;
+    if (sizeBytes > this.#header.maxBlockBytes)
+      throw corrupt(`has a block of ${sizeBytes} bytes at byte ${position}`);
+    if (sizeBytes > left) throw corrupt(`ends inside its block at byte ${position}`);
+    this.count += 1;
+    this.start = position + 4;
+    this.sizeBytes = sizeBytes;
+    this.isStored = word < 0;
+    this.#position = this.start + sizeBytes + (this.#header.hasBlockChecksums ? 4 : 0);
+    return true;
+  }
+};
 function corrupt(what) {
   return new KafkaError("CORRUPT_MESSAGE", `the LZ4 frame ${what}`);
 }
@@ -4282,15 +4369,16 @@ var FRAME_MAGIC = Buffer.from([130, 83, 78, 65, 80, 80, 89, 0]);
 var FRAME_HEADER = Buffer.concat([FRAME_MAGIC, Buffer.from([0, 0, 0, 1, 0, 0, 0, 1])]);
 var CHUNK_BYTES = 32 * 1024;
 var STEP_BYTES = 1024 * 1024;
-var STEP_BLOCKS = 1024;
+var STEP_BLOCKS2 = 1024;
 var MAX_EXPANSION = 64 / 2;
 function* decodeSnappy(bytes, maxBytes) {
   const [first, blockAt] = isFramed(bytes) ? [FRAME_HEADER.length, framedBlock] : [0, bareBlock];
   let size = 0;
-  for (let position = first; position === 0 || position < bytes.length; ) {
+  for (let position = first, blocks = 1; position === 0 || position < bytes.length; blocks += 1) {
     const { end, outputBytes } = blockAt(bytes, position);
     size += outputBytes;
     position = end;
+    if (blocks % STEP_BLOCKS2 === 0) yield;
   }
   if (size > maxBytes) throw new OutputBoundError(maxBytes);
   let announced = 0;
@@ -4314,7 +4402,7 @@ function* decodeSnappy(bytes, maxBytes) {
     cursor2.blockStart = cursor2.written;
     do {
       decodeElements(cursor2, pauseAt);
-      if (cursor2.written < pauseAt && blocks % STEP_BLOCKS !== 0) continue;
+      if (cursor2.written < pauseAt && blocks % STEP_BLOCKS2 !== 0) continue;
       pauseAt = cursor2.written + STEP_BYTES;
       yield;
     } while (cursor2.position < end);
@@ -4324,16 +4412,24 @@ function* decodeSnappy(bytes, maxBytes) {
   }
   return target;
 }
-function isFramed(bytes) {
-  return bytes.length >= FRAME_HEADER.length && bytes.subarray(0, FRAME_MAGIC.length).equals(FRAME_MAGIC);
+function isFramed(bytes, position = 0) {
+  if (bytes.length < position + FRAME_HEADER.length) return false;
+  for (let index = 0; index < FRAME_MAGIC.length; index++) {
+    if (bytes[position + index] !== FRAME_MAGIC[index]) return false;
+  }
+  return true;
+}
+function nothingUpTo(end) {
+  return { start: end, end, outputBytes: 0 };
 }
 function bareBlock(bytes, position) {
   return readBlock(bytes, position, bytes.length);
 }
 function framedBlock(bytes, position) {
-  if (position + 4 > bytes.length) throw corrupt2(`ends inside a size at byte ${position}`);
   const start = position + 4;
+  if (start > bytes.length) return nothingUpTo(bytes.length);
   const size = bytes.readInt32BE(position);
+  if (size < 0 && isFramed(bytes, position)) return nothingUpTo(position + FRAME_HEADER.length);
   if (size < 0 || size > bytes.length - start)
     throw corrupt2(
       `has a block of ${size} bytes at byte ${position}, of which ${bytes.length - start} are there`
@@ -4356,6 +4452,7 @@ function readBlock(bytes, start, end) {
 }
 function decodeElements(cursor2, pauseAt) {
   while (cursor2.position < cursor2.end && cursor2.written < pauseAt) {
+    decodeShortElements(cursor2, pauseAt);
     const tag = readByte(cursor2);
     const high = tag >>> 2;
     switch (tag & 3) {
@@ -4369,6 +4466,33 @@ function decodeElements(cursor2, pauseAt) {
         copyMatch(cursor2, readNumber(cursor2, (tag & 3) === 2 ? 2 : 4), 1 + high);
     }
   }
+}
+function decodeShortElements(cursor2, pauseAt) {
+  const source = cursor2.sourceView ??= viewOf(cursor2.source);
+  const target = cursor2.targetView ??= viewOf(cursor2.target);
+  const lastPosition = cursor2.end - SHORT_BYTES;
+  const lastWritten = Math.min(pauseAt, cursor2.target.length - SHORT_BYTES);
+  const { blockStart = 0 } = cursor2;
+  let { position, written } = cursor2;
+  while (position < lastPosition && written < lastWritten) {
+    const tag = source.getUint8(position);
+    const kind = tag & 3;
+    const size = kind === 1 ? 4 + (tag >>> 2 & 7) : 1 + (tag >>> 2);
+    if (kind === 0) {
+      if (size > 60) break;
+      copyWords(source, position + 1, target, written, size);
+      position += 1 + size;
+    } else {
+      const next = source.getUint16(position + 1, true);
+      const distance = kind === 1 ? tag >>> 5 << 8 | next & 255 : next;
+      if (kind === 3 || distance < 4 || distance > written - blockStart) break;
+      copyWords(target, written - distance, target, written, size);
+      position += 1 + kind;
+    }
+    written += size;
+  }
+  cursor2.position = position;
+  cursor2.written = written;
 }
 function readNumber(cursor2, bytes) {
   let value = 0;
@@ -4428,7 +4552,7 @@ var IMPLEMENTATIONS = {
   gzip: {
     compress: (bytes, level) => import_node_zlib.default.gzipSync(bytes, gzipOptions(level)),
     compressInBackground: (bytes, level) => gzip(bytes, gzipOptions(level)),
-    decompress: (bytes, maxBytes) => import_node_zlib.default.gunzipSync(bytes, { maxOutputLength: maxBytes, chunkSize: CHUNK_BYTES2 }),
+    decompress: gunzip,
     decompressInBackground: gunzipInBackground
   },
   snappy: {
@@ -4500,9 +4624,32 @@ function unzstd(bytes, maxBytes) {
   } while (position < bytes.length && size <= maxBytes);
   return frames.length === 1 ? frames[0] : Buffer.concat(frames, size);
 }
+var isZlibError = (error) => String(error.code).startsWith("Z_");
+function gunzip(bytes, maxBytes) {
+  const options = { maxOutputLength: maxBytes, chunkSize: CHUNK_BYTES2 };
+  try {
+    return import_node_zlib.default.gunzipSync(bytes, options);
+  } catch (error) {
+    if (!isZlibError(error)) throw error;
+    const { engine } = import_node_zlib.default.inflateRawSync(deflatedPart(bytes), {
+      ...options,
+      info: true
+    });
+    return import_node_zlib.default.gunzipSync(withoutJunk(bytes, engine.bytesWritten, error), options);
+  }
+}
 async function gunzipInBackground(bytes, maxBytes) {
-  const output = new BoundedOutput(maxBytes);
-  await output.addFrom(import_node_zlib.default.createGunzip({ chunkSize: LARGE_CHUNK_BYTES }), bytes);
+  const options = { chunkSize: LARGE_CHUNK_BYTES };
+  let output = new BoundedOutput(maxBytes);
+  try {
+    await output.addFrom(import_node_zlib.default.createGunzip(options), bytes);
+  } catch (error) {
+    if (!isZlibError(error)) throw error;
+    output = new BoundedOutput(maxBytes);
+    const engine = import_node_zlib.default.createInflateRaw(options);
+    await new BoundedOutput(maxBytes).addFrom(engine, deflatedPart(bytes));
+    await output.addFrom(import_node_zlib.default.createGunzip(options), withoutJunk(bytes, engine.bytesWritten, error));
+  }
   return output.concatenated();
 }
 async function unzstdInBackground(bytes, maxBytes) {
@@ -4591,7 +4738,7 @@ init_errors();
 init_int64();
 var LENGTH = 8;
 var LEADER_EPOCH = 12;
-var MAGIC2 = 16;
+var MAGIC3 = 16;
 var CRC = 17;
 var ATTRIBUTES = 21;
 var LAST_OFFSET_DELTA = 23;
@@ -4634,7 +4781,7 @@ var BatchView = class {
     return readInt32(this.buffer, this.position + LEADER_EPOCH);
   }
   get magic() {
-    return readInt16(this.buffer, this.position + MAGIC2) >> 8;
+    return readInt16(this.buffer, this.position + MAGIC3) >> 8;
   }
   get crc() {
     return readInt32(this.buffer, this.position + CRC) >>> 0;
@@ -4761,6 +4908,7 @@ init_node_20();
 init_node_20();
 init_errors();
 var MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024;
+var MAX_SKIMMED_HEADERS = 1e5;
 function recordsOf(batch, maxBytes = MAX_DECOMPRESSED_BYTES) {
   const { codec, recordBytes, recordCount, baseOffset } = batch;
   if (codec === void 0) {
@@ -4774,6 +4922,7 @@ function recordsOf(batch, maxBytes = MAX_DECOMPRESSED_BYTES) {
 var RecordCursor = class {
   bytes;
   #count;
+  #skims;
   #index = -1;
   #position;
   /** Where the current record lies. Its length begins at `start`, everything after the length at `bodyStart`. */
@@ -4790,8 +4939,13 @@ var RecordCursor = class {
   #valueLength = -1;
   headerCount = 0;
   #headersStart = 0;
-  /** `bytes`: the decompressed records, from `start` on. */
-  constructor(bytes, recordCount, start = 0) {
+  /**
+   * `bytes`: the decompressed records, from `start` on. A cursor that `skims` reads them as Apache Kafka checks a
+   * compressed batch: it follows the fields of a record and ignores its length, so `end` means nothing. It throws
+   * MESSAGE_TOO_LARGE at a record whose headers would block the event loop.
+   */
+  constructor(bytes, recordCount, start = 0, skims = false) {
+    this.#skims = skims;
     this.#position = start;
     this.bytes = bytes;
     this.#count = recordCount;
@@ -4841,7 +4995,8 @@ var RecordCursor = class {
     this.#index += 1;
     if (this.#index >= this.#count) return false;
     this.start = this.#position;
-    const size = this.#varint();
+    const length = this.#varint();
+    const size = this.#skims ? this.remainingBytes : length;
     this.bodyStart = this.#position;
     this.end = this.#position + size;
     if (size < 0 || this.end > this.bytes.length) this.#fail(`has ${size} bytes, more than there are`);
@@ -4858,7 +5013,7 @@ var RecordCursor = class {
     this.headerCount = this.#varint();
     this.#headersStart = this.#position;
     if (this.headerCount !== 0) this.#skipHeaders();
-    if (this.#position !== this.end) {
+    if (this.#position !== this.end && !this.#skims) {
       this.#fail(`has fields of ${this.#position - this.bodyStart} bytes, its length says ${size}`);
     }
     return true;
@@ -4873,7 +5028,10 @@ var RecordCursor = class {
     if (this.#position > this.end) this.#fail("is longer than its length says");
   }
   #skipHeaders() {
-    if (this.headerCount < 0) this.#fail(`has ${this.headerCount} headers`);
+    if (this.headerCount < 0 || this.headerCount > this.remainingBytes)
+      this.#fail(`has ${this.headerCount} headers`);
+    if (this.#skims && this.headerCount > MAX_SKIMMED_HEADERS)
+      throw new KafkaError("MESSAGE_TOO_LARGE", `a record has ${this.headerCount} headers`);
     for (let left = this.headerCount; left > 0; left--) {
       const keyLength = this.#varint();
       if (keyLength < 0) this.#fail("has a header without a key");

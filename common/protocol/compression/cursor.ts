@@ -14,6 +14,9 @@ export interface Cursor {
   written: number
   /** Where the block's output begins in `target`. A copy may not reach before it. Default: 0. */
   blockStart?: number
+  /** For copyWords; made at their first use. */
+  sourceView?: DataView
+  targetView?: DataView
   /** Creates the error for a block that holds more than `target` has room for. */
   readonly tooMuch: () => KafkaError
 }
@@ -52,4 +55,21 @@ export function copyMatch(cursor: Cursor, distance: number, size: number): void 
 
 export function damaged(cursor: Cursor, what: string): KafkaError {
   return new KafkaError('CORRUPT_MESSAGE', `the compressed block ${what} (at byte ${cursor.position})`)
+}
+
+/** A short element ends within this many bytes, in the source and in the target, even if it is copied in words. */
+export const SHORT_BYTES = 80
+
+export function viewOf({ buffer, byteOffset, length }: Buffer): DataView {
+  return new DataView(buffer, byteOffset, length)
+}
+
+/** Copies `size` bytes, and up to 8 more. If the ranges overlap, `to` must be at least 4 bytes after `from`. */
+export function copyWords(source: DataView, from: number, target: DataView, to: number, size: number): void {
+  let index = 0
+  do {
+    target.setInt32(to + index, source.getInt32(from + index, true), true)
+    target.setInt32(to + index + 4, source.getInt32(from + index + 4, true), true)
+    index += 8
+  } while (index < size)
 }

@@ -8,7 +8,16 @@
  *
  * The format requires that the last 5 bytes are literals, and that no match begins in the last 12 bytes.
  */
-import { copyLiteral, copyMatch, type Cursor, damaged, readByte } from './cursor.ts'
+import {
+  copyLiteral,
+  copyMatch,
+  copyWords,
+  type Cursor,
+  damaged,
+  readByte,
+  SHORT_BYTES,
+  viewOf,
+} from './cursor.ts'
 
 const MIN_MATCH = 4
 const LAST_LITERALS = 5
@@ -23,6 +32,7 @@ const HASH_BITS = 14
  */
 export function decodeBlock(cursor: Cursor, pauseAt = cursor.target.length): boolean {
   while (cursor.position < cursor.end) {
+    decodeShortSequences(cursor, pauseAt)
     if (cursor.written > pauseAt) return false
     const token = readByte(cursor)
     const literals = readLength(cursor, token >>> 4)
@@ -33,6 +43,35 @@ export function decodeBlock(cursor: Cursor, pauseAt = cursor.target.length): boo
     copyMatch(cursor, distance, readLength(cursor, token & 15) + MIN_MATCH)
   }
   throw damaged(cursor, 'ends with a match')
+}
+
+/** The fast way for most sequences. Stops before one that is long, odd, or near an end. */
+function decodeShortSequences(cursor: Cursor, pauseAt: number): void {
+  const source = (cursor.sourceView ??= viewOf(cursor.source))
+  const target = (cursor.targetView ??= viewOf(cursor.target))
+  const lastPosition = cursor.end - SHORT_BYTES
+  const lastWritten = Math.min(pauseAt, cursor.target.length - 2 * SHORT_BYTES)
+  const { blockStart = 0 } = cursor
+  let { position, written } = cursor
+  while (position < lastPosition && written < lastWritten) {
+    const token = source.getUint8(position)
+    let next = position + 1
+    let literals = token >>> 4
+    if (literals === 15) literals += source.getUint8(next++)
+    if (literals > 64) break
+    copyWords(source, next, target, written, literals)
+    const distance = source.getUint16(next + literals, true)
+    next += literals + 2
+    let size = (token & 15) + MIN_MATCH
+    if (size === 15 + MIN_MATCH) size += source.getUint8(next++)
+    const matchAt = written + literals
+    if (size > 64 || distance < 4 || distance > matchAt - blockStart) break
+    copyWords(target, matchAt - distance, target, matchAt, size)
+    position = next
+    written = matchAt + size
+  }
+  cursor.position = position
+  cursor.written = written
 }
 
 function readLength(cursor: Cursor, nibble: number): number {

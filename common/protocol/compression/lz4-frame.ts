@@ -24,6 +24,7 @@ const BLOCK_CHECKSUMS = 0x10
 const CONTENT_SIZE = 0x08
 const DICTIONARY = 0x01
 const STORED = 0x8000_0000
+const STEP_BLOCKS = 1024
 const BLOCK_BYTES = 64 * 1024
 /** Magic, flags (version 1, independent blocks), block size 64 KiB, and the checksum of flags and block size. */
 const HEADER = Buffer.from([0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82])
@@ -63,18 +64,21 @@ interface FrameHeader {
 /** Decodes a frame, about 64 KiB per step. Throws CORRUPT_MESSAGE, and OutputBoundError if the result exceeds `maxBytes`. */
 export function* decodeFrame(bytes: Buffer, maxBytes: number): Generator<void, Buffer> {
   const header = readHeader(bytes)
-  const bound = outputBound(bytes, header)
+  const bound = yield* outputBound(bytes, header)
   const target = Buffer.allocUnsafe(Math.min(bound, maxBytes))
   const tooMuch = (): KafkaError =>
     bound > maxBytes
       ? new OutputBoundError(maxBytes)
       : corrupt('has a block that is larger than its header allows')
   const cursor: Cursor = { source: bytes, position: 0, end: 0, target, written: 0, tooMuch }
-  for (const block of blocksOf(bytes, header)) {
+  let pauseAt = BLOCK_BYTES
+  for (const block = new Blocks(bytes, header); block.next();) {
     cursor.position = block.start
     cursor.end = block.start + block.sizeBytes
     if (block.isStored) copyLiteral(cursor, block.sizeBytes)
     else while (!decodeBlock(cursor, cursor.written + BLOCK_BYTES)) yield
+    if (cursor.written < pauseAt && block.count % STEP_BLOCKS !== 0) continue
+    pauseAt = cursor.written + BLOCK_BYTES
     yield
   }
   return target.subarray(0, cursor.written)
@@ -84,10 +88,11 @@ export function* decodeFrame(bytes: Buffer, maxBytes: number): Generator<void, B
  * Returns the largest size to which the blocks can decompress, judging by their sizes alone. One byte of LZ4 stands
  * for at most 255 bytes.
  */
-function outputBound(bytes: Buffer, header: FrameHeader): number {
+function* outputBound(bytes: Buffer, header: FrameHeader): Generator<void, number> {
   let bound = 0
-  for (const { sizeBytes, isStored } of blocksOf(bytes, header)) {
-    bound += isStored ? sizeBytes : Math.min(header.maxBlockBytes, sizeBytes * 255)
+  for (const block = new Blocks(bytes, header); block.next();) {
+    bound += block.isStored ? block.sizeBytes : Math.min(header.maxBlockBytes, block.sizeBytes * 255)
+    if (block.count % STEP_BLOCKS === 0) yield
   }
   return bound
 }
@@ -106,27 +111,40 @@ function readHeader(bytes: Buffer): FrameHeader {
   }
 }
 
-interface Block {
-  readonly start: number
-  readonly sizeBytes: number
-  readonly isStored: boolean
-}
+/** Walks over the blocks of a frame. A megabyte may have 200,000, so they get no objects of their own. */
+class Blocks {
+  readonly #bytes: Buffer
+  readonly #header: FrameHeader
+  #position: number
+  count = 0
+  start = 0
+  sizeBytes = 0
+  isStored = false
 
-function* blocksOf(bytes: Buffer, header: FrameHeader): Generator<Block, void> {
-  let position = header.sizeBytes
-  for (;;) {
-    if (position + 4 > bytes.length) throw corrupt('has no end mark')
-    const word = bytes.readUInt32LE(position)
+  constructor(bytes: Buffer, header: FrameHeader) {
+    this.#bytes = bytes
+    this.#header = header
+    this.#position = header.sizeBytes
+  }
+
+  /** Moves to the next block. Returns false at the end mark. */
+  next(): boolean {
+    const position = this.#position
+    const left = this.#bytes.length - position - 4
+    if (left < 0) throw corrupt('has no end mark')
+    const word = this.#bytes.readInt32LE(position)
+    const sizeBytes = word & ~STORED
     // Java ends the frame at an empty stored block, while the format lets further blocks follow.
-    if (word === 0 || (word === STORED && position + 8 > bytes.length)) return
-    const isStored = word >= STORED
-    const sizeBytes = isStored ? word - STORED : word
-    const start = position + 4
-    if (sizeBytes > header.maxBlockBytes)
+    if (word === 0 || (sizeBytes === 0 && left < 4)) return false
+    if (sizeBytes > this.#header.maxBlockBytes)
       throw corrupt(`has a block of ${sizeBytes} bytes at byte ${position}`)
-    if (sizeBytes > bytes.length - start) throw corrupt(`ends inside its block at byte ${position}`)
-    yield { start, sizeBytes, isStored }
-    position = start + sizeBytes + (header.hasBlockChecksums ? 4 : 0)
+    if (sizeBytes > left) throw corrupt(`ends inside its block at byte ${position}`)
+    this.count += 1
+    this.start = position + 4
+    this.sizeBytes = sizeBytes
+    this.isStored = word < 0
+    this.#position = this.start + sizeBytes + (this.#header.hasBlockChecksums ? 4 : 0)
+    return true
   }
 }
 

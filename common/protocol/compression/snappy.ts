@@ -10,7 +10,7 @@
  *           big-endian
  */
 import { KafkaError } from '../errors.ts'
-import { copyLiteral, copyMatch, type Cursor, readByte } from './cursor.ts'
+import { copyLiteral, copyMatch, copyWords, type Cursor, readByte, SHORT_BYTES, viewOf } from './cursor.ts'
 import { encodeSnappyBlock, maxSnappyBlockBytes } from './snappy-encoder.ts'
 import { OutputBoundError } from './output-bound.ts'
 
@@ -40,10 +40,11 @@ export function* decodeSnappy(bytes: Buffer, maxBytes: number): Generator<void, 
   const [first, blockAt] = isFramed(bytes) ? [FRAME_HEADER.length, framedBlock] : [0, bareBlock]
   let size = 0
   // Bare data has one block, even if it is empty.
-  for (let position = first; position === 0 || position < bytes.length;) {
+  for (let position = first, blocks = 1; position === 0 || position < bytes.length; blocks += 1) {
     const { end, outputBytes } = blockAt(bytes, position)
     size += outputBytes
     position = end
+    if (blocks % STEP_BLOCKS === 0) yield
   }
   if (size > maxBytes) throw new OutputBoundError(maxBytes)
   let announced = 0
@@ -126,6 +127,7 @@ function readBlock(bytes: Buffer, start: number, end: number): Block {
 /** Decodes until the end of the block, or until `pauseAt` bytes have been written. */
 function decodeElements(cursor: Cursor, pauseAt: number): void {
   while (cursor.position < cursor.end && cursor.written < pauseAt) {
+    decodeShortElements(cursor, pauseAt)
     const tag = readByte(cursor)
     const high = tag >>> 2
     switch (tag & 3) {
@@ -139,6 +141,35 @@ function decodeElements(cursor: Cursor, pauseAt: number): void {
         copyMatch(cursor, readNumber(cursor, (tag & 3) === 2 ? 2 : 4), 1 + high)
     }
   }
+}
+
+/** The fast way for most elements. Stops before one that is long, odd, or near an end. */
+function decodeShortElements(cursor: Cursor, pauseAt: number): void {
+  const source = (cursor.sourceView ??= viewOf(cursor.source))
+  const target = (cursor.targetView ??= viewOf(cursor.target))
+  const lastPosition = cursor.end - SHORT_BYTES
+  const lastWritten = Math.min(pauseAt, cursor.target.length - SHORT_BYTES)
+  const { blockStart = 0 } = cursor
+  let { position, written } = cursor
+  while (position < lastPosition && written < lastWritten) {
+    const tag = source.getUint8(position)
+    const kind = tag & 3
+    const size = kind === 1 ? 4 + ((tag >>> 2) & 7) : 1 + (tag >>> 2)
+    if (kind === 0) {
+      if (size > 60) break
+      copyWords(source, position + 1, target, written, size)
+      position += 1 + size
+    } else {
+      const next = source.getUint16(position + 1, true)
+      const distance = kind === 1 ? ((tag >>> 5) << 8) | (next & 0xff) : next
+      if (kind === 3 || distance < 4 || distance > written - blockStart) break
+      copyWords(target, written - distance, target, written, size)
+      position += 1 + kind
+    }
+    written += size
+  }
+  cursor.position = position
+  cursor.written = written
 }
 
 function readNumber(cursor: Cursor, bytes: number): number {

@@ -117,9 +117,9 @@ describe.each(COMPRESSING)('%s', (codec) => {
   })
 })
 
-/** A framed Snappy stream may end after any block, so its header of 16 bytes is a valid stream without data. */
+/** A framed Snappy stream may end up to three bytes after any block, or after its header of 16 bytes. */
 function expectedOfCut(codec: string, size: number): unknown {
-  return codec === 'snappy' && size === 16 ? Buffer.alloc(0) : 'CORRUPT_MESSAGE'
+  return codec === 'snappy' && size >= 16 && size < 20 ? Buffer.alloc(0) : 'CORRUPT_MESSAGE'
 }
 
 test('refuses small input that decompresses to 256 MiB, without allocating that much', () => {
@@ -202,4 +202,13 @@ test.each(Object.entries(COMPRESSION_LEVELS))('loses no data at any level of %s'
     return compressed.length
   })
   expect(sizes.at(-1)).toBeLessThan(sizes[0]!)
+})
+
+test.each(['snappy', 'lz4'] as const)('%s repeats patterns of every length and distance', (codec) => {
+  const noise = gzipSync(Array.from({ length: 9000 }, (_, index) => index ** 3).join())
+  for (let distance = 1; distance <= 90; distance += 1) {
+    const run = (size: number): Buffer => Buffer.alloc(size, noise.subarray(size * 90, size * 90 + distance))
+    const plain = Buffer.concat(Array.from({ length: 360 }, (_, size) => run(size)))
+    expect(decompress(codec, compress(codec, plain), plain.length).equals(plain)).toBe(true)
+  }
 })
