@@ -152,9 +152,10 @@ class BatchWork {
 
   /** Returns undefined if the work would block the event loop for too long. */
   #atOnce(): BatchView | undefined {
-    const { recordBytes } = this.#batch
+    const { recordBytes, recordCount } = this.#batch
     const changes = this.#source !== this.#target
-    if (recordBytes.length > MAX_BYTES_AT_ONCE || (changes && this.#level !== undefined)) return undefined
+    if (recordBytes.length > MAX_BYTES_AT_ONCE || recordCount > RECORDS_PER_TURN) return undefined
+    if (changes && this.#level !== undefined) return undefined
     let plain: Buffer | undefined
     try {
       plain = decompress(this.#source, recordBytes, changes ? MAX_BYTES_AT_ONCE : MAX_CHECKED_BYTES_AT_ONCE)
@@ -162,7 +163,7 @@ class BatchWork {
       if (error instanceof OutputBoundError) return undefined
       throw error
     } finally {
-      workedBytes += BATCH_COST_BYTES + recordBytes.length + (plain?.length ?? MAX_CHECKED_BYTES_AT_ONCE)
+      workedBytes += BATCH_COST_BYTES + 2 * recordBytes.length + (plain?.length ?? MAX_CHECKED_BYTES_AT_ONCE)
     }
     const check = new RecordCheck(this.#batch, plain, this.#rules, 0, this.#isOnlyChecked)
     check.advance(Infinity)

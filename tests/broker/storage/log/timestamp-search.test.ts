@@ -24,7 +24,12 @@ let close: () => Promise<void>
 beforeAll(async () => {
   const manager = await openLogs(newPath('logs'))
   close = () => manager.close()
-  log = await manager.create('t', 0, TOPIC_ID, storageConfig.topic(new Map()))
+  log = await manager.create(
+    't',
+    0,
+    TOPIC_ID,
+    storageConfig.topic(new Map([['compression.check.enable', 'false']])),
+  )
 })
 
 afterAll(() => close())
