@@ -5,6 +5,7 @@
 import type { KafkaTools } from '../tests/setup/kafka-tools.ts'
 import { BUCKET } from './bucket/part.ts'
 import { CLIENT } from './client/part.ts'
+import { COMPRESSION } from './compression.ts'
 import { CONNECT } from './connect/part.ts'
 import { CONSOLE } from './console/part.ts'
 import { CORES } from './cores/part.ts'
@@ -64,6 +65,7 @@ export const CLUSTER_PARTS: readonly ClusterPart[] = [
   PROVISIONED,
   CAPACITY,
   TAIL,
+  COMPRESSION,
   REPLICATION,
   FAILOVER,
   SCALE,
