@@ -72,7 +72,7 @@ function onThisMachine(folder: string, node: NamedNode | undefined): Differences
     'no-controller': { cause: 'the brokers cannot write to metadata.db, or they hang.', ...run(log) },
     'partitions-offline': cure`[[${verbHere(folder, 'start')}]]; if all brokers run: [[${log}]]`,
     'disk-damages': run(log),
-    'stray-logs': cure`find the *-stray folders, and delete the ones whose records you do not need: [[find ${shellWord(folder)} -name '*-stray']]`,
+    'stray-logs': cure`keep the *-stray folders until you have checked them as docs/runbooks/removed-files.md#stray-folders says. To list them: [[find ${shellWord(folder)} -name '*-stray']]`,
     'partitions-under-min-isr': wait,
     'partitions-under-replicated': wait,
     'replicas-on-one-node': { severity: 'notice' },

@@ -5104,7 +5104,7 @@ function withHeader(batch, records, options) {
   writer.int8(2);
   writer.uint32(0);
   writer.int16(codec | (options.isTransactional ? 16 : 0) | (options.isControl ? 32 : 0));
-  writer.int32(recordCount - 1);
+  writer.int32(Math.max(0, recordCount - 1));
   writer.int64(baseTimestamp);
   writer.int64(maxTimestamp);
   writer.int64(options.producerId ?? -1);
@@ -8738,7 +8738,13 @@ var Fetch = defineApi({
         preferredReadReplica: t.int32.versions("11+").default(-1),
         records: t.records.nullable(),
         /** To a follower: below this offset, tombstones or markers have been removed for good (storage/cleaner/). */
-        removedUpTo: t.int64.versions("12+").default(-1).tagged(1e3)
+        removedUpTo: t.int64.versions("12+").default(-1).tagged(1e3),
+        /** To another broker: this replica lacks the records from the fetched offset up to this one. */
+        missingUpTo: t.int64.versions("12+").default(-1).tagged(1001),
+        /** The leader epoch of the last of them. */
+        missingEpoch: t.int32.versions("12+").default(-1).tagged(1002),
+        /** Their files were certainly removed by hand. */
+        isLossProven: t.boolean.versions("12+").default(false).tagged(1003)
       })
     }),
     nodeEndpoints: t.array({
