@@ -259,8 +259,8 @@ export class IncompleteReplicas {
     }
     const from = isWhole ? Math.min(log.missing.all[0]!.from, log.firstSegmentOffset) : range.from
     const to = isWhole ? log.segments().at(-1)!.baseOffset : range.to
-    // Later records may differ from those of the source.
-    if (to > log.highWatermark) return
+    // A follower may still have to truncate later records.
+    if (!partition.isLeader && to > log.highWatermark) return
     await log.backfill.fill({ from, to, read, isWhole })
     if (log.compactedUpTo > from) await log.markCompacted(from)
     const endOffset = log.missing.at(to - 1)?.from ?? to
@@ -278,7 +278,9 @@ export class IncompleteReplicas {
     const isProven = range.isProven || answers.some(({ isLossProven }) => isLossProven)
     // It may be the bucket that has lost them, and the operator can restore its objects.
     if (!isProven && range.from < log.localStartOffset) return log.missing.remove(range.from, to)
-    if (!isLeader || partition.mayBeBehind || to > log.highWatermark) return
+    if (!isLeader || partition.mayBeBehind) return
+    // The log start offset must not pass the high watermark.
+    if (range.from <= log.logStartOffset && to > log.highWatermark) return
     // Retention has removed the records before the start of any replica.
     const from = Math.max(range.from, ...answers.map(({ logStartOffset }) => logStartOffset))
     await log.backfill.giveUp(range.from, to).finally(() => {

@@ -176,6 +176,13 @@ export function readLog(
   }
 }
 
+/** Answers a broker that repairs its log, if the offset is outside of this one. */
+export function readOutside(log: PartitionLog, { offset }: PartitionFetch): FetchedRecords | undefined {
+  if (offset >= log.logStartOffset && offset < log.logEndOffset) return undefined
+  const to = offset < log.logStartOffset ? log.logStartOffset : Number.MAX_SAFE_INTEGER
+  return { ...readNothing(log), missing: { to, epoch: -1, isProven: false } }
+}
+
 /**
  * Answers a broker that asks for missing records, and returns undefined for other requests. Throws KAFKA_STORAGE_ERROR
  * to a consumer that must wait for them.

@@ -34,7 +34,7 @@ import {
   readableEnd,
   readLog,
   readMissing,
-  readNothing,
+  readOutside,
   readTiered,
 } from './partition-read.ts'
 import { NO_BUCKET, type TieredRecords } from './tiered-records.ts'
@@ -494,11 +494,8 @@ export class Partition {
    * broker does not lead, or if the follower has no replica of this partition.
    */
   fetch(request: PartitionFetch): FetchedRecords {
-    if (request.wantsSealed && request.offset < this.log.logStartOffset)
-      return {
-        ...readNothing(this.log),
-        missing: { to: this.log.logStartOffset, epoch: -1, isProven: false },
-      }
+    const outside = request.wantsSealed ? readOutside(this.log, request) : undefined
+    if (outside !== undefined) return outside
     const divergingEpoch = this.#checkPosition(request)
     if (divergingEpoch === undefined && request.replica !== undefined)
       this.#recordFetch(request.replica, request)

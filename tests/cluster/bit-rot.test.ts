@@ -8,6 +8,7 @@ import { Fetch } from '../../common/protocol/apis/fetch.ts'
 import { errorName } from '../../common/protocol/errors.ts'
 import { splitBatches } from '../../common/protocol/record-batch.ts'
 import { damageProblems } from '../../diagnosis/damage-problems.ts'
+import { removalProblems } from '../../diagnosis/removal-problems.ts'
 import { kcat } from '../setup/kcat.ts'
 import { InProcessCluster } from '../support/in-process-cluster.ts'
 import { describeWith } from '../support/requires.ts'
@@ -71,7 +72,9 @@ async function fetchFrom(id: number, topic: string, fetchOffset: number) {
 
 async function problemOf(id: number, kind: string) {
   const symptoms = await readSymptoms([metricsSocketUrl(cluster.folderOf(1), id)])
-  return damageProblems(symptoms, [], cluster.address(1)).find((problem) => problem.kind === kind)
+  return [...damageProblems(symptoms, [], cluster.address(1)), ...removalProblems(symptoms)].find(
+    (problem) => problem.kind === kind,
+  )
 }
 
 function run(line: string): Promise<string> {
@@ -202,12 +205,9 @@ test(
     await cluster.start(2)
     for (const { topic, offset, good } of removed) {
       await client.waitForIsr(topic, 3)
-      // Without its checksum file, the size of the segment is not known. The client retries at another replica.
-      expect(await fetchFrom(2, topic, offset)).toEqual(
-        topic === 'with-checksums' ? 'KAFKA_STORAGE_ERROR' : good,
-      )
+      await waitUntil(async () => Buffer.isBuffer(await fetchFrom(2, topic, offset)), 'it is copied', 60_000)
+      expect(await fetchFrom(2, topic, offset)).toEqual(good)
     }
-    expect((await problemOf(2, 'records-damaged'))?.command).toContain('copied again')
   },
   TIMEOUT_MS,
 )
@@ -229,19 +229,15 @@ test(
     for (const { topic } of removals) {
       await client.waitForIsr(topic, 3)
       const topicPartitions = [{ topic, partitions: [0] }]
-      await client.sendToAny(ElectLeaders, 2, { electionType: 0, topicPartitions, timeoutMs: 30_000 })
-      await waitUntil(async () => (await client.partitions(topic))[0]!.leader === 1, 'broker 1 leads')
+      const isElected = async (): Promise<boolean> => {
+        await client.sendToAny(ElectLeaders, 2, { electionType: 0, topicPartitions, timeoutMs: 30_000 })
+        return (await client.partitions(topic))[0]!.leader === 1
+      }
+      await waitUntil(isElected, 'broker 1 is complete again, and leads', 60_000)
       // The second write shows that the followers have fetched from the new leader.
       for (const value of ['after', 'last']) await client.write(topic, 0, [value])
       for (const id of [2, 3]) expect(await fetchFrom(id, topic, 0)).toEqual(good.get(topic))
-      // Clients retry while a leader that cannot repair its segment hands the partition over.
-      let values: unknown
-      await waitUntil(
-        async () => Array.isArray((values = await client.readAll(topic, 0).catch(String))),
-        `${topic} is served`,
-        60_000,
-      )
-      expect(values).toEqual([...VALUES, 'after', 'last'])
+      expect(await client.readAll(topic, 0)).toEqual([...VALUES, 'after', 'last'])
     }
   },
   TIMEOUT_MS,
@@ -263,7 +259,9 @@ test(
     rmSync(path.dirname(fileOf(1, 'no-copy')), { recursive: true })
     await cluster.start(1)
     await client.write('no-copy', 0, ['new'])
-    expect(await client.readAll('no-copy', 0)).toEqual(['new'])
+    await waitUntil(async () => (await problemOf(1, 'records-lost')) !== undefined, 'the loss is reported')
+    expect((await problemOf(1, 'records-lost'))?.text).toBe('records are lost: offsets 0 to 11 of no-copy-0')
+    expect(String(await fetchFrom(1, 'no-copy', 12))).toContain('new')
   },
   TIMEOUT_MS,
 )

@@ -9,7 +9,7 @@ const OFFSETS = '__consumer_offsets'
 const LIMIT_MS = 120_000
 
 test(
-  'a coordinator with a batch that cannot be repaired hands over at once after each preferred election',
+  'a coordinator with a batch that cannot be repaired hands over at once, and is not elected again',
   async () => {
     const cluster = new Cluster(1)
     const { world, quorum, client } = cluster
@@ -54,7 +54,7 @@ test(
         const topicPartitions = [{ topic: OFFSETS, partitions: [0] }]
         await client.send('e', 1, ElectLeaders, 2, { electionType: 0, topicPartitions, timeoutMs: 1_000 })
         waitsMs.push(await commit())
-        expect(state().leaderEpoch).toBe(leaderEpoch + 2)
+        expect(state().leaderEpoch).toBe(leaderEpoch + (pauseMs === 0 ? 2 : 0))
       }
       return waitsMs
     }

@@ -76,7 +76,7 @@ export class CrashingFiles implements Files {
     this.mustHavePower()
     const found = this.#names.get(file)
     if (found !== undefined) return this.#handle(file, found)
-    if (!options.create) throw Object.assign(new Error(`ENOENT: ${file}`), { code: 'ENOENT' })
+    if (!options.create) throw Object.assign(new Error(`ENOENT: ${file}`), { code: 'ENOENT', path: file })
     const node: Node = { live: Buffer.alloc(0), durable: Buffer.alloc(0), changes: [] }
     this.#changeNames(file, (names) => names.set(file, node))
     return this.#handle(file, node)

@@ -143,7 +143,7 @@ function readOne(
     target.lookAt(partition)
     if (asked.wasDamaged && reader.replica !== undefined)
       void context.replicas.repairs.suspect(partition, asked.fetchOffset)
-    if (reader.replica === undefined) {
+    if (reader.replica === undefined && !asked.wantsSealed) {
       const preferred = preferredReplica(partition, asked.fetchOffset, reader.rackId, context)
       if (preferred !== undefined)
         return { read: readNothing(partition.log), isHeldBack: false, preferredReadReplica: preferred }

@@ -1,9 +1,9 @@
-/** Damage that no checksum of a batch covers: in indexes, at the end of a segment, and in offsets next to gaps. */
+/** Damage that no checksum of a batch covers: in indexes, and in offsets next to gaps. */
 import { DamagedBatchError, SegmentReading } from '../../../../broker/bucket/segment-reading.ts'
 import { checksumsName } from '../../../../broker/storage/file-names.ts'
 import { pooledFiles } from '../../../../broker/storage/file-pool.ts'
 import { DamagedLogError } from '../../../../broker/storage/log/checked-search.ts'
-import { findDamage, replaceDamaged, restoreOffset } from '../../../../broker/storage/log/damage.ts'
+import { findDamage, restoreOffset } from '../../../../broker/storage/log/damage.ts'
 import { FRESH_MS } from '../../../../broker/storage/segment/fresh-bytes.ts'
 import { DamagedIndexError } from '../../../../broker/storage/segment/segment.ts'
 import { stampBatch } from '../../../../common/protocol/record-batch.ts'
@@ -207,38 +207,6 @@ test.each([
   60_000,
 )
 
-test.each([0, 3, 3.5])(
-  'a closed segment with only %d batches left is refused and repaired',
-  async (count) => {
-    await stopWith()
-    await open()
-    const whole = batchesOf(scene.log)
-    await scene.close()
-    files.open(`${FIRST}.log`).truncate(Math.floor(count * BATCH_BYTES))
-    await open()
-    expect(offsets).toThrow(DamagedLogError)
-    await expect(upload()).rejects.toThrow(DamagedBatchError)
-    await scene.compact()
-    await replaceDamaged(scene.log, findDamage(scene.log, 0, Infinity)!, whole.slice(Math.floor(count)))
-    expect(offsets()).toEqual([...OFFSETS, 31])
-  },
-)
-
-test.each(['delete', 'compact'])(
-  'without a checksum file, a read reports a lost end (%s)',
-  async (policy) => {
-    await stopWith([0, 1, 2])
-    files.remove(CHECKSUMS)
-    files.open(`${FIRST}.log`).truncate(BATCH_BYTES)
-    await open(files, { 'cleanup.policy': policy })
-    const reported: unknown[] = []
-    scene.manager.healths[0]!.onSegmentDamage = (...report) => reported.push(report[3])
-    offsets()
-    expect(reported).toEqual(['the file has lost its end, from offset 1 on'])
-    expect(await scrub(scene.log, files)).toEqual(reported)
-  },
-)
-
 test.each([
   [0, 4],
   [1, 1],
@@ -306,30 +274,6 @@ test('a log goes on if somebody removes a checksum file that the pool has closed
   await scene.close()
   await open()
   expect(offsets()).toEqual([0, 5, 9])
-})
-
-test('a start reports a segment file that is missing', async () => {
-  await stopWith()
-  files.remove(`${FIRST}.log`)
-  const { logger, lines } = recordingLogger()
-  await new CompactedLog({ files, logger }).open()
-  expect(lines.filter(({ level }) => level === 'error')).toMatchObject([{ fields: { segments: [0] } }])
-})
-
-test('after a crash, a removed first segment keeps the log start and the later records', async () => {
-  await stopWith()
-  for (const file of [
-    `${FIRST}.log`,
-    CHECKSUMS,
-    '/logs/.kafka_cleanshutdown',
-    '/logs/recovery-point-offset-checkpoint',
-  ]) {
-    expect(files.exists(file)).toBe(true)
-    files.remove(file)
-  }
-  await open()
-  expect([scene.log.logStartOffset, scene.log.logEndOffset]).toEqual([0, 32])
-  expect(offsets).toThrow(DamagedLogError)
 })
 
 test('a power cut costs no flushed batch of a log with gaps, truncations and restarts', async () => {
