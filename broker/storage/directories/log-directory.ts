@@ -119,15 +119,19 @@ export class LogDirectory {
       lacksCheckpoints: !this.#has(this.stoppedCleanly ? RECOVERY_POINTS : HIGH_WATERMARKS),
     })
     // If the recovery points were removed, any gap would look like that of a power cut.
-    const wasCleanedUp =
-      !this.#has(RECOVERY_POINTS) &&
-      [PARTITIONS, START_OFFSETS, HIGH_WATERMARKS].some((name) => this.#has(name))
-    this.#mayHaveLostWrites = this.completeness.since === undefined && !wasCleanedUp
+    this.#mayHaveLostWrites = this.completeness.since === undefined && this.#has(RECOVERY_POINTS)
     o.files.remove(mark)
   }
 
   #has(name: string): boolean {
     return this.#files.exists(`${this.path}/${name}`)
+  }
+
+  /** Writes an empty checkpoint if there is none. A later start then knows that a missing one was removed. */
+  async #begin(name: string): Promise<void> {
+    await this.#checkpoints.run(async () => {
+      if (!this.#has(name)) await replaceFile(this.#files, `${this.path}/${name}`, checkpointText([]))
+    })
   }
 
   /** What the checkpoints said about a partition at the start of the broker. */
@@ -226,6 +230,7 @@ export class LogDirectory {
   /** Like `makePartition`, but with any path. */
   async makeDirectory(path: string, topicId: string): Promise<void> {
     try {
+      if (!this.#has(RECOVERY_POINTS)) await this.#begin(RECOVERY_POINTS)
       this.#files.makeDirectory(path)
       await this.#syncNames()
       await this.#pieces.run(() => writePartitionMetadata(this.#files, path, topicId))
@@ -338,10 +343,7 @@ export class LogDirectory {
    */
   async confirmComplete(revision: number, failed: readonly string[]): Promise<void> {
     try {
-      if (!this.#has(HIGH_WATERMARKS))
-        await this.#checkpoints.run(() =>
-          replaceFile(this.#files, `${this.path}/${HIGH_WATERMARKS}`, checkpointText([])),
-        )
+      await this.#begin(HIGH_WATERMARKS)
       await this.completeness.confirm(revision, failed)
     } catch (error) {
       if (!isNoSpace(error)) throw error

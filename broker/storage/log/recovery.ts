@@ -150,10 +150,13 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
   snapshots.removeStray(segments.map(({ baseOffset }) => baseOffset))
   snapshots.removeAfter(segments.at(-1)?.endOffset ?? -1)
   const end = segments.at(-1)?.endOffset ?? 0
-  const reached = Math.max(evidence?.endOffset ?? 0, ...removed.map((base) => base + 1))
+  // Without any segment, the names of the other files show how far the log had come.
+  const named = bases.length === 0 ? names.map((name) => Number(/^\d{20}/.exec(name)?.[0] ?? 0)) : []
+  const known = named.reduce((highest, offset) => Math.max(highest, offset), evidence?.endOffset ?? 0)
+  const reached = Math.max(known, ...removed.map((base) => base + 1))
   // Other replicas may have acknowledged records that this one lacks.
   if (end < reached) options.onRestore()
-  const formerEnd = end < reached && !wasCut && isRemovalAt(end) ? (evidence?.endOffset ?? 0) : 0
+  const formerEnd = end < reached && !wasCut && isRemovalAt(end) ? known : 0
   return { segments, changed, gaps, formerEnd, firstRemoved: Math.min(...removed), wasTrimming }
 }
 

@@ -114,6 +114,10 @@ test('makes the broker with the good batch the leader if that batch does not fit
   elsewhere.set(3, batchOf(2, { leaderEpoch: 5 }))
   void repairs.suspect(scene.partition, 0)
   await told('error', 'compacted in another way')
+  // The followers still lack records that were acknowledged with acks=1.
+  expect(written).toEqual([])
+  for (const id of [2, 3]) scene.fetchAs(id, 3)
+  scene.clock.advance(1000)
   await waitUntil(() => written.length > 0, 'another leads')
   expect(written).toEqual([{ leader: 3, leaderEpoch: 6, isr: [1, 2, 3] }])
 })
@@ -132,6 +136,7 @@ test('repairs a damaged leader epoch even if the other replica was compacted dif
 test('keeps the log directory online if the quorum does not answer', async () => {
   damage()
   isQuorumThere = false
+  for (const id of [2, 3]) scene.fetchAs(id, 3)
   elsewhere.set(3, batchOf(2, { leaderEpoch: 5 }))
   void repairs.suspect(scene.partition, 0)
   await told('warn', 'cannot hand a damaged partition')

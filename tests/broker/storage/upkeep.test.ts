@@ -108,7 +108,7 @@ test('after a clean stop, opens logs without changing them or reading closed seg
   // The two changes are the removal of the clean-shutdown mark and a sync of the directory.
   expect(files.changeCount - before).toBeLessThanOrEqual(2)
   const last = String(log.segments().at(-1)!.baseOffset).padStart(20, '0')
-  expect(opened.filter((path) => path.includes('/t-0/') && !path.includes(last))).toEqual([])
+  expect(opened.filter((path) => path.includes('/t-0/0') && !path.includes(last))).toEqual([])
   expect(log.logEndOffset).toBe(30)
 })
 

@@ -1,4 +1,5 @@
 import { REPORTED_KINDS } from '../../../diagnosis/console-problems.ts'
+import type { RemovedRecords } from '../../../common/runtime/symptoms.ts'
 import { WARNING_KINDS } from '../../../common/runtime/connector-metrics.ts'
 import {
   decodeBroker,
@@ -234,6 +235,14 @@ function withDamage(holders: number[]): ClusterFacts {
   return facts(host({ symptoms: healthy.map((one) => ({ ...one, damage: { repairs: [], unrepaired } })) }))
 }
 
+function withRemoved(more: Pick<RemovedRecords, 'state' | 'consumers'>): ClusterFacts {
+  const range = { topic: '__consumer_offsets', partition: 0, offset: 5, endOffset: 7, isCompacted: true }
+  const healthy = withSymptoms([]).nodes.flatMap((node) => node.host?.symptoms ?? [])
+  return facts(
+    host({ symptoms: healthy.map((one) => ({ ...one, removed: [{ ...range, brokers: [3], ...more }] })) }),
+  )
+}
+
 function withTopic(name: string, replicas: number[]): ClusterFacts {
   const entries = {
     [`/brokers/topics/${name}`]: encodeTopic({ id: 'axG99n83Suy3ANMlsalfZA', assignment: [replicas] }),
@@ -263,6 +272,13 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
   ['mirror-late-writes', withMirror({}, { kind: 'late-writes' }), { severity: 'critical' }],
   ['records-damaged', withDamage([]), { node: null, severity: 'critical' }],
   ['records-damaged', withDamage([1]), { node: 2, severity: 'warning' }],
+  [
+    'records-lost',
+    withRemoved({ state: 'lost' }),
+    { severity: 'critical', why: expect.stringContaining('State may be missing') },
+  ],
+  ['replica-incomplete', withRemoved({ state: 'copying' }), { severity: 'warning' }],
+  ['replica-incomplete', withRemoved({ state: 'no-space', consumers: 'wait' }), { severity: 'critical' }],
   ['heap-fills', withSymptoms([], 90), { node: 2, severity: 'critical' }],
   ['state-topic-deletes', withTopic('__consumer_offsets', [1, 2, 3]), { severity: 'warning' }],
   [

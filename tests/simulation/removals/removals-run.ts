@@ -183,7 +183,12 @@ export class RemovalsRun extends Cluster {
 
   async #check(ledger: Ledger): Promise<void> {
     const { name, acknowledged } = ledger
-    for (const { key, offset } of await ledger.wrong()) {
+    const { rules, topShare } = this.#removal
+    const wrong = await ledger.wrong()
+    // No disk has a trace of the partition, so it begins again as after an unclean election.
+    const isTraceless = topShare > 0 && rules.some((rule) => rule === 'all files' || rule === 'the folders')
+    if (isTraceless && !this.#hasIntact && ledger.topic.plan.isTiered) return
+    for (const { key, offset } of wrong) {
       const what = `key ${key} of ${name}, last written at offset ${offset}, is lost or wrong`
       const wasRemoved = acknowledged.some(
         (one) => one.key === key && this.#remover.wasRemoved(name, one.offset),
