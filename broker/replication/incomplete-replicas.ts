@@ -276,9 +276,9 @@ export class IncompleteReplicas {
     const { log, isLeader } = partition
     const to = Math.min(range.to, ...answers.map(({ missingUpTo }) => missingUpTo))
     const isProven = range.isProven || answers.some(({ isLossProven }) => isLossProven)
+    if (!isLeader || partition.mayBeBehind) return
     // It may be the bucket that has lost them, and the operator can restore its objects.
     if (!isProven && range.from < log.localStartOffset) return log.missing.remove(range.from, to)
-    if (!isLeader || partition.mayBeBehind) return
     // The log start offset must not pass the high watermark.
     if (range.from <= log.logStartOffset && to > log.highWatermark) return
     // Retention has removed the records before the start of any replica.

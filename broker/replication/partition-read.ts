@@ -191,7 +191,7 @@ export function readMissing(log: PartitionLog, request: PartitionFetch): Fetched
   const { offset, replica, wantsSealed, readCommitted } = request
   const range = log.missing.at(offset)
   // The bucket probably has them.
-  if (range?.isProven === false && offset < log.localStartOffset) return undefined
+  if (range?.isProven === false && offset < log.localStartOffset && !wantsSealed) return undefined
   if (replica === undefined && !wantsSealed) {
     // The marker of a transaction may be among later missing records.
     log.missing.mustHave(offset, readCommitted ? Infinity : offset)
