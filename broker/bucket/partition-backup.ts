@@ -227,10 +227,10 @@ export class PartitionBackup implements Chore {
     const former = reachingBack(continued({ ...(found ?? this.#first(nowMs)), ...this.#claimant }), source)
     this.#wasLeftOut = this.#isLeftOut
     if (this.#wasLeftOut) return this.#stamped(emptied(former, nowMs))
-    this.#mustHaveRecordsAfter(former)
     const byEpochs = forkOf(former, source.log)
     const isOwn = former.sequence === this.manifest?.sequence && !this.#isInDoubt
     const { fork, isSure } = isOwn ? { fork: byEpochs, isSure: true } : forkByBytes(former, source, byEpochs)
+    this.#mustHaveRecordsAfter(fork)
     const next = fitted(former, source, { fork, isNew: found === undefined, nowMs })
     this.#isInDoubt = !isSure && !source.log.hasTieredRecords
     if (fork < former.endOffset && former.endOffset > source.log.logStartOffset)
@@ -242,7 +242,7 @@ export class PartitionBackup implements Chore {
   }
 
   /** Another replica may still have the records that this log lacks, so the bucket must not go on without them. */
-  #mustHaveRecordsAfter({ endOffset }: Manifest): void {
+  #mustHaveRecordsAfter(endOffset: number): void {
     const { missing } = this.#options.source().log
     if (missing.end > endOffset && !this.#options.isFinal)
       throw new BucketError(
@@ -351,7 +351,7 @@ export class PartitionBackup implements Chore {
   #nextUpload(manifest: Manifest): Upload | undefined {
     const { source, clock } = this.#options
     if (this.#wasLeftOut || this.#isInDoubt || !this.#goesOn(PRESENT_COPY, manifest)) return undefined
-    this.#mustHaveRecordsAfter(manifest)
+    this.#mustHaveRecordsAfter(manifest.endOffset)
     const upload = nextUpload(manifest, source(), this.#isTailDue)
     const { offset = 0, sinceMs = Infinity } = this.#damage ?? {}
     const isLasting = clock.monotonicMs() - sinceMs >= REPAIR_MS

@@ -122,6 +122,8 @@ export class BatchRepairs {
     const { topic, index, log } = partition
     const fields = { topic, partition: index, offset }
     try {
+      await log.removedFiles.checkAt(offset)
+      if (log.missing.at(offset) !== undefined) return true
       const damage = await whenInMemory(() => (log.isUsable ? findDamage(log, offset, MAX_BYTES) : undefined))
       if (!log.isUsable) return false
       const former = this.reports.find(partition, offset)

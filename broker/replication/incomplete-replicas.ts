@@ -63,7 +63,7 @@ export class IncompleteReplicas {
   readonly #copies: TaskPool
   readonly #searches = new Map<Partition, Search>()
   readonly #peers = new Map<number, { readonly epoch: number; readonly peer: Peer }>()
-  #losses: { readonly report: RemovedRecords; readonly atMs: number }[] = []
+  #losses: { readonly report: RemovedRecords; readonly atMs: number; readonly topicId: string }[] = []
   #isClosed = false
 
   constructor(options: IncompleteReplicasOptions) {
@@ -107,9 +107,12 @@ export class IncompleteReplicas {
 
   reports(): RemovedRecords[] {
     const sinceMs = this.#options.clock.monotonicMs() - LOSS_REPORTED_MS
+    const { topicNames } = this.#options.metadata.image
     const open = [...this.#searches.values()].flatMap(({ report }) => report ?? [])
     return [
-      ...this.#losses.flatMap(({ report, atMs }) => (atMs > sinceMs ? report : [])),
+      ...this.#losses.flatMap(({ report, atMs, topicId }) =>
+        atMs > sinceMs && topicNames.has(topicId) ? report : [],
+      ),
       ...open.sort((a, b) => Number(!a.consumers) - Number(!b.consumers)).slice(0, MAX_REPORTS),
     ]
   }
@@ -196,7 +199,7 @@ export class IncompleteReplicas {
       partition,
       from,
       state === 'copying' || uploadedEnd === undefined,
-      [...sources, ...silent],
+      source === undefined ? silent : [...sources, ...silent],
       search,
     )
     if (range.isProven || source !== undefined)
@@ -292,7 +295,7 @@ export class IncompleteReplicas {
         { ...report },
         'records are lost: their files were removed from all replicas. See docs/runbooks/removed-files.md',
       )
-      const losses = [{ report, atMs: clock.monotonicMs() }, ...this.#losses]
+      const losses = [{ report, atMs: clock.monotonicMs(), topicId: log.topicId }, ...this.#losses]
       this.#losses = losses
         .sort((a, b) => +b.report.isCompacted - +a.report.isCompacted)
         .slice(0, MAX_REPORTS)

@@ -244,6 +244,21 @@ test(
 )
 
 test(
+  'a segment that is emptied under all running brokers costs only its records, until its topic is deleted',
+  async () => {
+    const end = splitBatches(await written('emptied')).length
+    for (const id of ALL) truncateSync(fileOf(id, 'emptied'), 0)
+    expect(await fetchFrom(1, 'emptied', 0)).not.toBe('CORRUPT_MESSAGE')
+    await waitUntil(async () => (await problemOf(1, 'records-lost')) !== undefined, 'the loss is reported')
+    expect(await fetchFrom(1, 'emptied', 0)).toBe('OFFSET_OUT_OF_RANGE')
+    expect(String(await fetchFrom(1, 'emptied', end))).toContain(VALUES[end])
+    await client.deleteTopic('emptied')
+    await waitUntil(async () => (await problemOf(1, 'records-lost')) === undefined, 'the finding ends')
+  },
+  TIMEOUT_MS,
+)
+
+test(
   'a partition folder that was removed while all brokers were stopped is copied again',
   async () => {
     await written('no-folder', ALL, { 'min.insync.replicas': '2' })

@@ -155,6 +155,7 @@ export class TieredStorage implements TieredRecords {
     const { log } = partition
     const manifest = await this.#manifests.read(partition)
     if (manifest === undefined || manifest.startOffset > log.localStartOffset) return 0
+    log.restoreEpochs(manifest.epochs)
     return log.latestEpoch < 0 ? manifest.endOffset : forkOf(manifest, log)
   }
 

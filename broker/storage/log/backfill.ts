@@ -1,6 +1,12 @@
 /** Writes new segments into the place of removed ones, while the log is in use. They take effect like the cleaner's. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { BATCH_HEADER_BYTES, BatchView, eachBatch } from '../../../common/protocol/record-batch.ts'
+import { encodeEndMarker } from '../../../common/protocol/control-records.ts'
+import {
+  BATCH_HEADER_BYTES,
+  BatchView,
+  eachBatch,
+  stampBatch,
+} from '../../../common/protocol/record-batch.ts'
 import { withHeader } from '../../../common/protocol/record-codec.ts'
 import { isSealed } from '../../../common/protocol/sealed-batch.ts'
 import { whenInMemory } from '../cold-reads.ts'
@@ -10,7 +16,7 @@ import { type LogBounds, type LogBoundsOptions, SegmentsChangedError } from './l
 import type { LogGuard } from './log-guard.ts'
 import type { PartitionLog } from './partition-log.ts'
 import { encodeSnapshot } from './producer-snapshot.ts'
-import type { ProducerState } from './producer-state.ts'
+import type { ActiveProducer, ProducerState } from './producer-state.ts'
 import { keepOnlyOpen, loadProducers } from './recovery.ts'
 
 export const PIECE_BYTES = 1024 * 1024
@@ -43,8 +49,31 @@ export class Backfill {
     const log = this.#log
     if (from <= log.logStartOffset) return log.raiseLogStartOffset(to)
     const neighbour = log.segments().findLast(({ baseOffset }) => baseOffset < from) ?? log.segments()[0]!
-    const batch = this.#emptyBefore(to, await whenInMemory(() => Math.floor(neighbour.largestTimestamp)))
-    return this.fill({ from, to, read: async () => [batch] })
+    const timestamp = await this.#read(() => Math.floor(neighbour.largestTimestamp))
+    const markers = await this.#read(() => this.#lostMarkers(from, to, timestamp))
+    const batches = markers.length > 0 ? markers : [this.#emptyBefore(to, timestamp)]
+    return this.fill({ from, to, read: async () => batches })
+  }
+
+  /**
+   * Markers for the transactions that ended in the lost range. Without their entries in an index, readers take them as
+   * committed. Without markers, a replica that copies the log later would take them as open.
+   */
+  #lostMarkers(from: number, to: number, timestamp: number): BatchView[] {
+    const after = this.#options.snapshots.newest(to, keepOnlyOpen)
+    if (after?.offset !== to) return []
+    const stillOpen = new Set(openIn(after.state).map(({ currentTxnStartOffset }) => currentTxnStartOffset))
+    const ended = openIn(this.#producersAt(from)).filter((one) => !stillOpen.has(one.currentTxnStartOffset))
+    return ended.slice(0, to - from).map((producer, index, { length }) => {
+      const marker = encodeEndMarker({ ...producer, timestamp, isAborted: false })
+      stampBatch(marker, 0, to - length + index, this.#log.epochAt(to - length + index))
+      return new BatchView(marker)
+    })
+  }
+
+  #producersAt(offset: number): ProducerState {
+    const before = this.#log.segments().filter(({ baseOffset }) => baseOffset < offset)
+    return loadProducers(before, this.#options.snapshots, offset, keepOnlyOpen)
   }
 
   /** Changes no record if it rejects. */
@@ -68,14 +97,13 @@ export class Backfill {
     const log = this.#log
     const segments = [...log.segments()]
     const next = segments.find(({ baseOffset }) => baseOffset >= to)
-    const before = segments.filter(({ baseOffset }) => baseOffset < from)
-    const producers = await this.#read(() => loadProducers(before, snapshots, from, keepOnlyOpen))
-    const epochStarts = await this.#write(fill, producers, written)
+    await snapshots.readAhead(from)
+    const producers = await this.#read(() => this.#producersAt(from))
+    const { epochStarts, hasRecords } = await this.#write(fill, producers, written)
     const end = written.at(-1)?.endOffset ?? from
     if (end === from || (isWhole && end < to)) throw new Error(`the source has no records at offset ${end}`)
     const snapshot = encodeSnapshot(producers)
     // After records that were given up, the later snapshots know more than the log.
-    const hasRecords = written.some(({ sizeBytes }) => sizeBytes > BATCH_HEADER_BYTES)
     if (hasRecords && end === next?.baseOffset && !log.missing.isEmpty)
       await this.#correctFrom(next, producers)
     const start = written[0]!.baseOffset
@@ -90,12 +118,17 @@ export class Backfill {
     })
   }
 
-  /** Adds the new segments to `written`. Resolves to the leader epochs that begin in them. */
-  async #write(fill: Fill, producers: ProducerState, written: Segment[]): Promise<EpochStart[]> {
+  /** Adds the new segments to `written`. */
+  async #write(
+    fill: Fill,
+    producers: ProducerState,
+    written: Segment[],
+  ): Promise<{ epochStarts: EpochStart[]; hasRecords: boolean }> {
     const { from, to, read, isWhole } = fill
     const log = this.#log
     const limits = isWhole ? { ...log.limits, segmentMs: Infinity } : log.limits
-    const epochs: EpochStart[] = []
+    const epochStarts: EpochStart[] = []
+    let hasRecords = false
     for (let offset = from; offset < to; await nextTurn()) {
       const batches = await read(offset)
       if (batches.length === 0) break
@@ -105,7 +138,7 @@ export class Backfill {
         // The source has compacted the last batch of the range away, but a segment must end where the next one begins.
         const batch = found.lastOffset < to ? found : this.#emptyBefore(to, found.maxTimestamp)
         const isFull = written.at(-1)?.isFullFor(batch, 0, 0, limits)
-        if (isFull && !isWhole) return epochs
+        if (isFull && !isWhole) return { epochStarts, hasRecords }
         // A log may begin inside of a batch.
         if (isFull !== false) written.push(log.newCleanedSegment(Math.min(offset, batch.baseOffset)))
         if (!written.at(-1)!.reaches(batch)) written.push(log.newCleanedSegment(batch.baseOffset))
@@ -113,13 +146,14 @@ export class Backfill {
         keepOnlyOpen(producers)
         const aborted = producers.update(batch)
         if (aborted !== undefined) written.at(-1)!.addAborted(aborted)
-        if (batch.leaderEpoch !== epochs.at(-1)?.epoch)
-          epochs.push({ epoch: batch.leaderEpoch, startOffset: batch.baseOffset })
+        if (batch.leaderEpoch !== epochStarts.at(-1)?.epoch)
+          epochStarts.push({ epoch: batch.leaderEpoch, startOffset: batch.baseOffset })
+        hasRecords ||= aborted !== undefined || (!batch.isControl && batch.recordCount > 0)
         offset = batch.lastOffset + 1
         if (offset === to) break
       }
     }
-    return epochs
+    return { epochStarts, hasRecords }
   }
 
   #emptyBefore(offset: number, timestamp: number): BatchView {
@@ -137,8 +171,9 @@ export class Backfill {
     const log = this.#log
     for (let segment = first; ;) {
       const { baseOffset } = segment
+      await snapshots.readAhead(baseOffset)
       const saved = guard.run(() => snapshots.newest(baseOffset, keepOnlyOpen))
-      if (saved?.offset === baseOffset && openIn(saved.state) === openIn(producers)) return
+      if (saved?.offset === baseOffset && openStarts(saved.state) === openStarts(producers)) return
       await guard.exclusive(async () => snapshots.replace(baseOffset, encodeSnapshot(producers)))
       await log.indexRepairs.rebuild(segment)
       const next = log.segments().find((one) => one.baseOffset > baseOffset)
@@ -167,10 +202,11 @@ export class Backfill {
   }
 }
 
-function openIn(producers: ProducerState): string {
-  const starts = producers.activeProducers().map(({ currentTxnStartOffset }) => currentTxnStartOffset)
-  return starts
-    .filter((offset) => offset >= 0)
-    .sort((a, b) => a - b)
-    .join()
+function openIn(producers: ProducerState): ActiveProducer[] {
+  return producers.activeProducers().filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0)
+}
+
+function openStarts(producers: ProducerState): string {
+  const starts = openIn(producers).map(({ currentTxnStartOffset }) => currentTxnStartOffset)
+  return starts.sort((a, b) => a - b).join()
 }

@@ -739,6 +739,12 @@ export class PartitionLog {
     return this.#epochs.epochAt(offset)
   }
 
+  /** Takes those epochs of the bucket that begin in missing records, if the log has lost them. */
+  restoreEpochs(epochs: readonly EpochStart[]): void {
+    if (this.hasLostEpochs)
+      this.#epochs.merge(epochs.filter(({ startOffset }) => this.missing.at(startOffset)))
+  }
+
   /** A leader with this epoch begins to write at `startOffset`. */
   assignEpoch(epoch: number, startOffset: number): void {
     this.#epochs.assign(epoch, startOffset)

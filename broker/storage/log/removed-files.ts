@@ -48,6 +48,17 @@ export class RemovedFiles {
     }
   }
 
+  /** `> FILE` empties a segment without a change of its folder, so a reader notices that first. Never rejects. */
+  async checkAt(offset: number): Promise<void> {
+    const { files, segments, logger, directory } = this.#options
+    const segment = segments.all.findLast(({ baseOffset }) => baseOffset <= offset)
+    try {
+      if (segment?.sizeBytes && files.stat(segment.path)?.sizeBytes === 0) await this.#replace(segment, false)
+    } catch (error) {
+      logger.debug({ directory, error }, 'cannot check for removed files now')
+    }
+  }
+
   async #repair(): Promise<void> {
     const { files, directory, guard, epochs, segments, health } = this.#options
     const log = this.#log
@@ -59,7 +70,7 @@ export class RemovedFiles {
       ({ baseOffset, path }) => !names.has(offsetFileName(baseOffset, '.log')) && !files.exists(path),
     )
     if (!names.has(LEADER_EPOCH_FILE)) epochs.fileIsGone()
-    for (const segment of removed) await this.#replace(segment)
+    for (const segment of removed) await this.#replace(segment, segment.sizeBytes > 0)
     if (!names.has(DATA_KEYS_FILE) && log.dataKeys !== '') await log.writeDataKeys(log.dataKeys)
     if (names.has(PARTITION_METADATA)) return
     await guard.exclusive(() =>
@@ -69,7 +80,7 @@ export class RemovedFiles {
   }
 
   /** Writes the segment again from its open file if it may have got records after its removal. */
-  async #replace(segment: Segment): Promise<void> {
+  async #replace(segment: Segment, hasBytes: boolean): Promise<void> {
     const { guard, segments, writer, bounds, health, logger } = this.#options
     const wasActive = segment === segments.active
     await guard.exclusive(async () => {
@@ -80,7 +91,7 @@ export class RemovedFiles {
     })
     if (!segments.all.includes(segment)) return
     const [from, to] = [segment.baseOffset, segments.all[segments.all.indexOf(segment) + 1]!.baseOffset]
-    if (segment.sizeBytes > 0 && (to > this.#checkedEnd || (wasActive && !health.isShort))) {
+    if (hasBytes && (to > this.#checkedEnd || (wasActive && !health.isShort))) {
       try {
         await this.#log.backfill.fill({ from, to: segment.endOffset, read: readerOf(segment), isWhole: true })
         return logger.warn({ file: segment.path }, 'a segment was removed while in use, and is written again')

@@ -135,6 +135,15 @@ test('a gap that was given up is not missing after a restart', async () => {
   expect([committed(), missing()]).toEqual([['a', 'b', 'd'], []])
 })
 
+test('a transaction whose marker was given up has ended for a later copy too', async () => {
+  await restartWithout('*02.*')
+  await scene.log.backfill.giveUp(2, 4)
+  const copy = await new CompactedLog({ settings }).open()
+  await copy.log.appendAsFollower(Buffer.concat(batchesOf(scene.log).map(({ bytes }) => bytes)))
+  copy.log.updateHighWatermark(8)
+  expect(committedRecords(copy.log).map(({ value }) => String(value))).toEqual(committed())
+})
+
 test('retention passes missing records only with the segment after them', async () => {
   await restartWithout('*02.*')
   const starts: number[] = []
