@@ -156,7 +156,7 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
   const reached = Math.max(known, ...removed.map((base) => base + 1))
   // Other replicas may have acknowledged records that this one lacks.
   if (end < reached) options.onRestore()
-  const formerEnd = end < reached && !wasCut && isRemovalAt(end) ? known : 0
+  const formerEnd = end < reached && !wasCut && isRemovalAt(end) ? reached : 0
   return { segments, changed, gaps, formerEnd, firstRemoved: Math.min(...removed), wasTrimming }
 }
 

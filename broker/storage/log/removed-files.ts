@@ -62,9 +62,14 @@ export class RemovedFiles {
   async #repair(): Promise<void> {
     const { files, directory, guard, epochs, segments, health } = this.#options
     const log = this.#log
-    // Without meta.properties, the disk may be unmounted.
-    if (!files.exists(directory) && files.exists(`${dirname(directory)}/${META_PROPERTIES}`))
-      await guard.exclusive(async () => files.makeDirectory(directory))
+    if (!files.exists(directory)) {
+      await guard.exclusive(async () => {
+        // The disk may be unmounted. This takes the log directory offline, so that no more records are acknowledged.
+        if (!files.exists(`${dirname(directory)}/${META_PROPERTIES}`))
+          throw new Error(`it is gone, and so is ${META_PROPERTIES}`)
+        await health.repeatable(directory, async () => files.makeDirectory(directory))
+      })
+    }
     const names = new Set(files.list(directory).map(({ name }) => name))
     const removed = segments.all.filter(
       ({ baseOffset, path }) => !names.has(offsetFileName(baseOffset, '.log')) && !files.exists(path),

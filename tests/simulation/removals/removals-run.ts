@@ -2,6 +2,7 @@
  * An operator removes files on one, two or all brokers, running or stopped. Crashes and elections follow. The run checks
  * the two promises of docs/design/removed-files.md, with each replica as the leader.
  */
+import { holdersOf } from '../../../broker/metadata/eligible-replicas.ts'
 import { IncrementalAlterConfigs } from '../../../common/protocol/apis/incremental-alter-configs.ts'
 import { OffsetCommit } from '../../../common/protocol/apis/offset-commit.ts'
 import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
@@ -9,7 +10,7 @@ import { Cluster } from '../cluster.ts'
 import { Coordinator } from '../coordinators.ts'
 import { Operator } from '../operator.ts'
 import { between, pick } from '../random.ts'
-import type { SimulatedBroker } from '../simulated-broker.ts'
+import { LOG_DIRECTORIES, type SimulatedBroker } from '../simulated-broker.ts'
 import { BUCKET_SETTINGS } from '../simulated-bucket.ts'
 import type { Plant, SimulationResult } from '../simulation.ts'
 import type { TopicPlan } from '../topics.ts'
@@ -55,6 +56,8 @@ export class RemovalsRun extends Cluster {
   /** Each group commits once. */
   #groups = 0
   #faults = 0
+  /** Whether each partition had an in-sync or eligible replica that lost no file. */
+  #hasIntact = true
 
   constructor(seed: number, plant?: Plant, removal?: Removal) {
     super(seed)
@@ -77,10 +80,6 @@ export class RemovalsRun extends Cluster {
       if (message.startsWith('records are lost')) this.#alerts.push(fields as never)
     }
     plant?.(this)
-  }
-
-  get #hasIntact(): boolean {
-    return this.#removal.victims < 3 && !this.#removal.hasLaggard
   }
 
   async run(): Promise<SimulationResult> {
@@ -155,8 +154,13 @@ export class RemovalsRun extends Cluster {
     for (const turn of turns) {
       for (const broker of when === 'running' ? [] : turn) broker[when.endsWith('killed') ? 'kill' : 'stop']()
       await this.poll(() => when === 'running' || turn.every(({ isRunning }) => !isRunning))
+      this.#hasIntact &&= [...this.quorum.image.topics.values()].every(({ partitions }) =>
+        [...holdersOf(partitions[0]!).keys()].some((id) => id > victims.length),
+      )
+      // Without it, tiered records count as lost by the bucket: a limit in docs/design/removed-files.md.
+      const spared = this.#hasIntact ? undefined : 'partition-checkpoint'
       for (const broker of turn.filter((one) => victims.includes(one)))
-        this.#remover.strike(broker, rule, topShare)
+        this.#remover.strike(broker, rule, topShare, spared)
       for (const broker of turn) {
         broker.start()
         await world.sleep(between(world.random, 0, 2000))
@@ -169,6 +173,10 @@ export class RemovalsRun extends Cluster {
   /** A log directory without any file counts as a new disk. If all replicas were on such disks, a person must decide. */
   async #followAdvice(): Promise<void> {
     for (const broker of this.brokers) {
+      const files = broker.disk.of(this.client.process)
+      for (const file of LOG_DIRECTORIES.map((directory) => `${directory}/meta.properties`))
+        if (broker.hasOfflineDirectory && !files.exists(file))
+          files.open(file, { create: true }).write([Buffer.from('version=1\n')], 0)
       broker.start()
       broker.restartIfOffline()
     }

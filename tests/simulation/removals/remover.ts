@@ -48,7 +48,7 @@ export class Remover {
   }
 
   /** `topShare`: the share of the log directories' own files that go too. */
-  strike({ disk, id }: SimulatedBroker, rule: RuleName, topShare: number): void {
+  strike({ disk, id }: SimulatedBroker, rule: RuleName, topShare: number, spared?: string): void {
     const { world, story } = this.#cluster
     const { random } = world
     for (const directory of LOG_DIRECTORIES) {
@@ -75,7 +75,9 @@ export class Remover {
         for (const file of rule === 'the folders' ? [folder] : gone) disk.wipe(file)
         story.tell('FAULT', `broker ${id} loses of ${folder} (segments ${bases.join()}): ${names(gone)}`)
       }
-      const gone = disk.filesIn(directory).filter(() => random() < topShare)
+      const gone = disk
+        .filesIn(directory)
+        .filter((file) => random() < topShare && path.basename(file) !== spared)
       for (const file of gone) disk.wipe(file)
       story.tell('FAULT', `broker ${id} loses of ${directory}: ${names(gone)}`)
     }

@@ -166,6 +166,13 @@ test('an open log gives up removed segments, but keeps the records that it took 
   expect(committed()).toEqual([...COMMITTED, 'e'])
 })
 
+test('a log whose folder is gone takes no more records if its disk may be unmounted', async () => {
+  const { log } = scene
+  for (const file of [FOLDER, '/logs/meta.properties']) files.remove(file)
+  await log.removedFiles.check()
+  expect(log.isUsable).toBe(false)
+})
+
 test('a read of a removed file leaves the log directory online', async () => {
   await scene.close()
   scene = await new CompactedLog({ files: pooledFiles(files, 1), settings }).open()
