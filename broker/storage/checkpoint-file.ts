@@ -7,6 +7,7 @@
  *   partition-checkpoint: topic partition topicId localStartOffset (-1 if it is not known)
  *   leader-epoch-checkpoint: epoch startOffset
  *   removal-checkpoint, tiered-start-checkpoint: offset
+ *   lost-start-checkpoint: from to
  *   scrub-checkpoint: startedMs topic-partition offset
  */
 import { partitionDirectoryName } from './file-names.ts'

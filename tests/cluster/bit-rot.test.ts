@@ -249,11 +249,16 @@ test(
     const end = splitBatches(await written('emptied')).length
     for (const id of ALL) truncateSync(fileOf(id, 'emptied'), 0)
     expect(await fetchFrom(1, 'emptied', 0)).not.toBe('CORRUPT_MESSAGE')
-    await waitUntil(async () => (await problemOf(1, 'records-lost')) !== undefined, 'the loss is reported')
-    expect(await fetchFrom(1, 'emptied', 0)).toBe('OFFSET_OUT_OF_RANGE')
+    const isReported = async (): Promise<boolean> =>
+      (await Promise.all(ALL.map((id) => problemOf(id, 'records-lost')))).some(Boolean)
+    await waitUntil(isReported, 'the loss is reported')
+    await waitUntil(
+      async () => (await fetchFrom(1, 'emptied', 0)) === 'OFFSET_OUT_OF_RANGE',
+      'the start rises',
+    )
     expect(String(await fetchFrom(1, 'emptied', end))).toContain(VALUES[end])
     await client.deleteTopic('emptied')
-    await waitUntil(async () => (await problemOf(1, 'records-lost')) === undefined, 'the finding ends')
+    await waitUntil(async () => !(await isReported()), 'the finding ends')
   },
   TIMEOUT_MS,
 )

@@ -8,11 +8,13 @@
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { Logger } from '../../../common/runtime/logger.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
+import type { Files } from '../files.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogCopies } from './log-copies.ts'
 import type { LogFlusher } from './log-flusher.ts'
 import type { LogSegments } from './log-segments.ts'
 import type { LogWriter } from './log-writer.ts'
+import { noteLostStart } from './lost-start.ts'
 import type { MissingRanges } from './missing-ranges.ts'
 import type { ProducerSnapshots } from './producer-snapshots.ts'
 import type { ProducerState } from './producer-state.ts'
@@ -21,6 +23,7 @@ import type { TieredPast, TieredStart } from './tiered-start.ts'
 import type { Segment } from '../segment/segment.ts'
 
 export interface LogBoundsOptions {
+  readonly files: Files
   readonly directory: string
   readonly health: DirectoryHealth
   readonly segments: LogSegments
@@ -167,14 +170,17 @@ export class LogBounds {
 
   /** Makes the records before `offset` unreadable, and removes the segments that hold no others. */
   async raiseStartTo(offset: number): Promise<void> {
-    const { writer, epochs } = this.#options
+    const { writer, epochs, missing, files, directory } = this.#options
     writer.write()
     if (offset <= this.#logStartOffset) return this.saveTieredStart()
     if (offset > writer.logEndOffset) {
       throw new KafkaError('OFFSET_OUT_OF_RANGE', `the log ends at ${writer.logEndOffset}, before ${offset}`)
     }
+    const lost = missing.at(offset - 1)
+    // A full disk must not keep the start from rising.
+    if (lost !== undefined) await noteLostStart(files, directory, lost.from, offset).catch(() => {})
     this.#logStartOffset = offset
-    this.#options.missing.remove(0, offset)
+    missing.remove(0, offset)
     epochs.truncateStart(offset)
     this.#options.startMoved()
     await this.#options.checkpoint()

@@ -36,6 +36,7 @@ import {
 } from './log-reader.ts'
 import { LogSegments } from './log-segments.ts'
 import { LogWriter } from './log-writer.ts'
+import { withFilesPutBack } from './lost-start.ts'
 import { MissingRanges } from './missing-ranges.ts'
 import { encodeSnapshot } from './producer-snapshot.ts'
 import { ProducerSnapshots } from './producer-snapshots.ts'
@@ -198,7 +199,7 @@ export class PartitionLog {
   static async open(options: PartitionLogOptions): Promise<PartitionLog> {
     const pool = options.producerPool?.join(options.topic)
     try {
-      const log = new PartitionLog(options, pool)
+      const log = new PartitionLog(withFilesPutBack(options), pool)
       if (log.hasLostStart) await log.#bounds.saveTieredStart()
       await log.#flusher.flushNow()
       return log

@@ -107,10 +107,20 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
     stoppedCleanly || offset < recoveryPoint || evidence?.mayHaveLostWrites === false
   let wasCut = false
   for (const [index, base] of bases.entries()) {
-    const segment = openSegment(base, options)
+    let segment = openSegment(base, options)
     const next = bases[index + 1]
     const isFlushed = stoppedCleanly || (next ?? Infinity) < recoveryPoint
-    if (isFlushed) segment.wasFlushed()
+    segment.wasFlushed()
+    const { sizeBytes = Infinity, endOffset = 0 } = segment.recorded ?? {}
+    // Somebody has put a removed file back, over the small segment that had taken its place.
+    if (next !== undefined && endOffset >= next && sizeBytes < segment.sizeBytes) {
+      segment.close()
+      for (const name of [offsetFileName(base, '.index'), checksumsName(base)]) {
+        files.remove(`${directory}/${name}`)
+        there.delete(name)
+      }
+      segment = openSegment(base, options)
+    }
     if (next !== undefined && isRemovalAt(base) && hasOnlyZeros(segment)) {
       segment.remove()
       removed.push(base)

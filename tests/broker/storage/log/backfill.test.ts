@@ -144,6 +144,21 @@ test('a transaction whose marker was given up has ended for a later copy too', a
   expect(committedRecords(copy.log).map(({ value }) => String(value))).toEqual(committed())
 })
 
+test.each([0, 2])(
+  'the only replica serves segment %i again if it is put back after its loss',
+  async (base) => {
+    const file = `${FOLDER}/${offsetFileName(base, '.log')}`
+    const bytes = files.readFile(file)!
+    await restartWithout(`*0${base}.log`)
+    await scene.log.backfill.giveUp(base, base + 2)
+    await scene.close()
+    files.open(file, { create: true }).write([bytes], 0)
+    await open()
+    await restartWithout()
+    expect([committed(), missing()]).toEqual([COMMITTED, []])
+  },
+)
+
 test('retention passes missing records only with the segment after them', async () => {
   await restartWithout('*02.*')
   const starts: number[] = []
