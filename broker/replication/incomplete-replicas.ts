@@ -264,7 +264,7 @@ export class IncompleteReplicas {
     const to = isWhole ? log.segments().at(-1)!.baseOffset : range.to
     // A follower may still have to truncate later records.
     if (!partition.isLeader && to > log.highWatermark) return
-    await log.backfill.fill({ from, to, read, isWhole })
+    await log.backfill.run({ from, to, read, isWhole })
     if (log.compactedUpTo > from) await log.markCompacted(from)
     const endOffset = log.missing.at(to - 1)?.from ?? to
     this.#options.logger.info(

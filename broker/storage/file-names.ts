@@ -3,6 +3,8 @@
  * offset, and a suffix.
  */
 
+export const PARTITION_METADATA = 'partition.metadata'
+
 export const SEGMENT_SUFFIXES = ['.log', '.index', '.timeindex', '.txnindex'] as const
 export type SegmentSuffix = (typeof SEGMENT_SUFFIXES)[number]
 export type OffsetSuffix = SegmentSuffix | '.snapshot'

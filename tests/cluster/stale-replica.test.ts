@@ -38,6 +38,8 @@ async function create(): Promise<void> {
   const topic = { name: NAME, numPartitions: 1, replicationFactor: 3, assignments: [], configs: [] }
   await cluster.client.send('create', 1, CreateTopics, 7, { topics: [topic] })
   await cluster.recovered()
+  for (const { id } of cluster.brokers)
+    while ((await errorAt(id, 0)) !== 'NONE') await cluster.world.sleep(RETRY_MS)
 }
 
 async function write(): Promise<void> {

@@ -17,6 +17,7 @@ test.each([
   quorum.commit({ conditions: [], changes })
   const { disk } = cluster.broker(1)
   const records = Buffer.from('records')
+  disk.of(client.process).makeDirectory('/data/a/t-0')
   disk.of(client.process).open(LOG, { create: true }).write([records], 0)
   const ground = {
     world,

@@ -28,25 +28,26 @@ export async function startFromBucket(
   return past?.localStartOffset
 }
 
+export function pastAt(
+  { startOffset, epochs, topic }: Manifest,
+  localStartOffset: number,
+  snapshot: Buffer,
+): TieredPast {
+  return { logStartOffset: startOffset, localStartOffset, epochs, snapshot, dataKeys: topic.dataKeys }
+}
+
 /** Passes over snapshots that are lost or damaged. */
 export async function readPast(
   access: BucketAccess,
   manifest: Manifest,
   atOrAfter: number,
 ): Promise<TieredPast | undefined> {
-  const { startOffset: logStartOffset, epochs, topic } = manifest
   for (const segment of manifest.segments) {
     if (segment.endOffset < atOrAfter || !hasSnapshot(segment)) continue
     try {
       const snapshot = await new SegmentObjects(access, manifest, segment).whole('.snapshot')
       decodeSnapshot(snapshot)
-      return {
-        logStartOffset,
-        localStartOffset: segment.endOffset,
-        epochs,
-        snapshot,
-        dataKeys: topic.dataKeys,
-      }
+      return pastAt(manifest, segment.endOffset, snapshot)
     } catch (error) {
       if (!(error instanceof LostObjectError || error instanceof CorruptSnapshotError)) throw error
     }

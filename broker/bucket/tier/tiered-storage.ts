@@ -9,6 +9,8 @@ import type { PartitionFetch } from '../../replication/partition-read.ts'
 import type { Partition } from '../../replication/partition.ts'
 import type { ReplicaManager } from '../../replication/replica-manager.ts'
 import type { BucketLoad, TieredRead, TieredRecords } from '../../replication/tiered-records.ts'
+import { encodeSnapshot } from '../../storage/log/producer-snapshot.ts'
+import { ProducerState } from '../../storage/log/producer-state.ts'
 import type { TieredPast } from '../../storage/log/tiered-start.ts'
 import type { FoundRecord } from '../../storage/log/timestamp-search.ts'
 import type { Backup } from '../backup.ts'
@@ -19,7 +21,7 @@ import { forkOf } from '../manifest-changes.ts'
 import { BucketError } from '../object-store.ts'
 import { Manifests } from './manifests.ts'
 import { type BucketAccess, LostObjectError } from './segment-objects.ts'
-import { readPast } from './start-from-bucket.ts'
+import { hasSnapshot, pastAt, readPast } from './start-from-bucket.ts'
 import { TierUpkeep } from './tier-upkeep.ts'
 import { TieredReader } from './tiered-reader.ts'
 import { tieredEnd } from './tiered-retention.ts'
@@ -168,6 +170,9 @@ export class TieredStorage implements TieredRecords {
     }
     const past = await readPast(this.#access, manifest, atOrAfter)
     if (past !== undefined) return past
+    // The leader's files were removed before a snapshot was uploaded. The next one needs writes, and they may need this replica.
+    if (manifest.endOffset === atOrAfter && !manifest.segments.slice(-1).every(hasSnapshot))
+      return pastAt(manifest, atOrAfter, encodeSnapshot(new ProducerState()))
     throw new BucketError(`the bucket has no producer snapshot from offset ${atOrAfter} on`)
   }
 

@@ -25,6 +25,7 @@ import { type Files, isNoSpace, replaceFile } from '../files.ts'
 import { Journal } from '../log/journal.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { Evidence } from '../log/recovery.ts'
+import { META_PROPERTIES } from './meta-properties.ts'
 import { writePartitionMetadata } from './partition-metadata.ts'
 import { PROGRESS_FILE, STAGED_FILE, STAGING_FOLDER } from './staged-logs.ts'
 
@@ -236,6 +237,20 @@ export class LogDirectory {
       await this.#pieces.run(() => writePartitionMetadata(this.#files, path, topicId))
     } catch (error) {
       throw this.health.failedWrite(path, error, () => this.#files.remove(path))
+    }
+  }
+
+  /** Makes a removed folder, and its `partition.metadata`. If the disk is full, the next check for removed files does that. */
+  async restoreFolder(path: string, topicId: string): Promise<void> {
+    // The disk may be unmounted. The error takes the directory offline, so that no more records are acknowledged.
+    if (!this.#files.exists(path) && !this.#has(META_PROPERTIES))
+      throw new Error(`it is gone, and so is ${META_PROPERTIES}`)
+    try {
+      this.#files.makeDirectory(path)
+      await this.#syncNames()
+      await writePartitionMetadata(this.#files, path, topicId)
+    } catch (error) {
+      if (!isNoSpace(error)) throw error
     }
   }
 

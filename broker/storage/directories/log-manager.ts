@@ -32,7 +32,7 @@ import { type Files, nodeFiles } from '../files.ts'
 import { type LogToOpen, LogMoves, type OpenAt } from './log-moves.ts'
 import { claimDefaultDirectory, takeOverDirectories, unlessOffline } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
-import { readPartitionMetadata, writePartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
+import { readPartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
 import { isStaged, readStaged, stagedPath, stagingFolders } from './staged-logs.ts'
 import { journalKey, readJournal } from '../log/journal-file.ts'
 import { PartitionLog } from '../log/partition-log.ts'
@@ -265,8 +265,7 @@ export class LogManager {
     if (inSync !== undefined && topicId !== inSync) directory.completeness.forget()
     if (topicId === undefined) return ZERO_TOPIC_ID
     this.#logger.warn({ directory: path, topicId }, 'partition.metadata is missing, and is written again')
-    // With a full disk, the check for removed files writes it later.
-    await writePartitionMetadata(this.#files, path, topicId).catch(() => {})
+    await directory.restoreFolder(path, topicId)
     return topicId
   }
 
@@ -424,6 +423,7 @@ export class LogManager {
         isReplicated: (this.#options.replicasOf?.(at)?.length ?? 1) > 1,
       },
       isNew,
+      restoreFolder: () => directory.restoreFolder(path ?? directory.partitionPath(at), topicId),
       checkpoint: () => directory.checkpoint(),
     })
     if (!directory.health.isOnline) {

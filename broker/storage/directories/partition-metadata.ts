@@ -2,10 +2,9 @@
  * Reads and writes `partition.metadata`, which holds the topic id of a partition directory. It is written before the
  * first record.
  */
-import { parsePartitionDirectory } from '../file-names.ts'
+import { parsePartitionDirectory, PARTITION_METADATA } from '../file-names.ts'
 import { type Files, replaceFile } from '../files.ts'
 
-export const PARTITION_METADATA = 'partition.metadata'
 /** Means "no id", as in the protocol. */
 export const ZERO_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAA'
 

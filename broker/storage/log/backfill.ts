@@ -52,7 +52,7 @@ export class Backfill {
     const timestamp = await this.#read(() => Math.floor(neighbour.largestTimestamp))
     const markers = await this.#read(() => this.#lostMarkers(from, to, timestamp))
     const batches = markers.length > 0 ? markers : [this.#emptyBefore(to, timestamp)]
-    return this.fill({ from, to, read: async () => batches })
+    return this.run({ from, to, read: async () => batches })
   }
 
   /**
@@ -77,7 +77,7 @@ export class Backfill {
   }
 
   /** Changes no record if it rejects. */
-  fill(fill: Fill): Promise<void> {
+  run(fill: Fill): Promise<void> {
     const log = this.#log
     return log.rewrites.run(async () => {
       const written: Segment[] = []

@@ -112,6 +112,8 @@ export interface PartitionLogOptions {
   readonly logStartOffset: number
   readonly compactedUpTo: number
   readonly stoppedCleanly: boolean
+  /** Makes the folder and its `partition.metadata` again, after somebody has removed them. */
+  readonly restoreFolder?: () => Promise<void>
   readonly evidence?: Evidence | undefined
   /** Whether the log is being created. A full disk then only refuses it. A log with records must not seem lost. */
   readonly isNew?: boolean | undefined

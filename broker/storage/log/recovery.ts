@@ -89,7 +89,9 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
   let names = list()
   const removed = orphanChecksums(names)
   const wasTrimming = names.some(
-    (name) => name.endsWith(`.log${DELETED}`) && Number.parseInt(name) >= options.logStartOffset,
+    (name) =>
+      name.endsWith(`.log${DELETED}`) &&
+      Number.parseInt(name) >= Math.max(options.logStartOffset, options.compactedUpTo),
   )
   let changed = finishInterrupted(files, directory, names, logger)
   if (changed) names = list()

@@ -2,29 +2,26 @@
  * Notices files that somebody removes from an open log. Otherwise their space would not become free, and new records
  * would go into a file that the next start does not find.
  */
-import { dirname } from 'node:path'
 import { BatchView } from '../../../common/protocol/record-batch.ts'
 import { whenInMemory } from '../cold-reads.ts'
-import { META_PROPERTIES } from '../directories/meta-properties.ts'
-import { PARTITION_METADATA, writePartitionMetadata } from '../directories/partition-metadata.ts'
-import { offsetFileName } from '../file-names.ts'
-import { type Files, isAbsent } from '../files.ts'
+import { offsetFileName, PARTITION_METADATA } from '../file-names.ts'
+import { isAbsent } from '../files.ts'
 import type { Segment } from '../segment/segment.ts'
 import { type BackfillOptions, PIECE_BYTES } from './backfill.ts'
 import { LEADER_EPOCH_FILE } from './leader-epochs.ts'
-import type { PartitionLog } from './partition-log.ts'
+import type { PartitionLog, PartitionLogOptions } from './partition-log.ts'
 import { DATA_KEYS_FILE } from './sealing.ts'
 
 export class RemovedFiles {
   readonly #log: PartitionLog
-  readonly #options: BackfillOptions & { readonly files: Files }
+  readonly #options: BackfillOptions & Pick<PartitionLogOptions, 'restoreFolder'>
   /** The times of the folder at the last two checks. Two changes in quick succession can have the same time. */
   #modifiedMs: (number | undefined)[] = [-1, -1]
   /** The end of the log at the last check. */
   #checkedEnd: number
   #isChecking = false
 
-  constructor(log: PartitionLog, options: BackfillOptions & { readonly files: Files }) {
+  constructor(log: PartitionLog, options: BackfillOptions & Pick<PartitionLogOptions, 'restoreFolder'>) {
     this.#log = log
     this.#options = options
     this.#checkedEnd = log.logEndOffset
@@ -60,16 +57,10 @@ export class RemovedFiles {
   }
 
   async #repair(): Promise<void> {
-    const { files, directory, guard, epochs, segments, health } = this.#options
+    const { files, directory, guard, epochs, segments } = this.#options
     const log = this.#log
-    if (!files.exists(directory)) {
-      await guard.exclusive(async () => {
-        // The disk may be unmounted. This takes the log directory offline, so that no more records are acknowledged.
-        if (!files.exists(`${dirname(directory)}/${META_PROPERTIES}`))
-          throw new Error(`it is gone, and so is ${META_PROPERTIES}`)
-        await health.repeatable(directory, async () => files.makeDirectory(directory))
-      })
-    }
+    const lacksId = !files.exists(`${directory}/${PARTITION_METADATA}`)
+    if (lacksId) await guard.exclusive(async () => this.#options.restoreFolder?.())
     const names = new Set(files.list(directory).map(({ name }) => name))
     const removed = segments.all.filter(
       ({ baseOffset, path }) => !names.has(offsetFileName(baseOffset, '.log')) && !files.exists(path),
@@ -77,11 +68,7 @@ export class RemovedFiles {
     if (!names.has(LEADER_EPOCH_FILE)) epochs.fileIsGone()
     for (const segment of removed) await this.#replace(segment, segment.sizeBytes > 0)
     if (!names.has(DATA_KEYS_FILE) && log.dataKeys !== '') await log.writeDataKeys(log.dataKeys)
-    if (names.has(PARTITION_METADATA)) return
-    await guard.exclusive(() =>
-      health.repeatable(directory, () => writePartitionMetadata(files, directory, log.topicId)),
-    )
-    await log.flush()
+    if (lacksId) await log.flush()
   }
 
   /** Writes the segment again from its open file if it may have got records after its removal. */
@@ -98,7 +85,7 @@ export class RemovedFiles {
     const [from, to] = [segment.baseOffset, segments.all[segments.all.indexOf(segment) + 1]!.baseOffset]
     if (hasBytes && (to > this.#checkedEnd || (wasActive && !health.isShort))) {
       try {
-        await this.#log.backfill.fill({ from, to: segment.endOffset, read: readerOf(segment), isWhole: true })
+        await this.#log.backfill.run({ from, to: segment.endOffset, read: readerOf(segment), isWhole: true })
         return logger.warn({ file: segment.path }, 'a segment was removed while in use, and is written again')
       } catch (error) {
         if (!isAbsent(error)) throw error

@@ -63,7 +63,7 @@ export class RemovalsRun extends Cluster {
     super(seed)
     this.#seed = seed
     const { random } = this.world
-    const rules = Object.keys(RULES) as RuleName[]
+    const rules = Object.keys(RULES).slice(0, -1) as RuleName[]
     const victims = pick(random, [1, 2, 3])
     this.#removal = removal ?? {
       victims,

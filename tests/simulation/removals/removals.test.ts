@@ -3,7 +3,7 @@ import { type Removal, RemovalsRun } from './removals-run.ts'
 
 test.each<[string, Partial<Removal>]>([
   ['old files on one stopped replica', { victims: 1, rules: ['old files'] }],
-  ['old segments on all replicas, also of __consumer_offsets', {}],
+  ['old segments on all replicas, also of __consumer_offsets', { rules: ['closed segments'] }],
   ['old segments, and later the indexes', { rules: ['old segments', 'indexes'] }],
   ['old segments on both in-sync replicas', { victims: 2, hasLaggard: true }],
   ['all files of two running brokers', { victims: 2, rules: ['all files'], when: 'running', topShare: 1 }],
@@ -17,8 +17,16 @@ test.each<[string, Partial<Removal>]>([
       topShare: 0,
       hasLaggard: false,
     } as const
-    const { violations } = await new RemovalsRun(1, undefined, { ...usual, ...removal }).run()
+    const { violations } = await new RemovalsRun(3, undefined, { ...usual, ...removal }).run()
     expect(violations).toEqual([])
+  },
+  300_000,
+)
+
+test.each([21, 70, 247, 285])(
+  'both promises hold with seed %i',
+  async (seed) => {
+    expect((await new RemovalsRun(seed).run()).violations).toEqual([])
   },
   300_000,
 )

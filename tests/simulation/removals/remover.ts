@@ -27,6 +27,8 @@ export const RULES = {
   'the folders': () => true,
   'a few files': (_name, _base, { random }) => random() < 0.15,
   'half of the files': (_name, _base, { random }) => random() < 0.5,
+  // A case of 'old segments' that seeds rarely choose on all replicas at once.
+  'closed segments': (name, base, { bases }) => base < bases.at(-1)! && !name.startsWith('checksums'),
 } satisfies Record<string, Rule>
 
 export type RuleName = keyof typeof RULES
@@ -62,7 +64,7 @@ export class Remover {
         const known = Number(new RegExp(`^${topic} 0 (\\d+)$`, 'm').exec(checkpoint)?.[1] ?? 0)
         const isLastTrace = (file: string): boolean => file.includes('checksums') && baseOf(file) >= known
         const gone = files.filter(
-          (file) => (RULES[rule] as Rule)(path.basename(file), baseOf(file), segments) && !isLastTrace(file),
+          (file) => RULES[rule](path.basename(file), baseOf(file), segments) && !isLastTrace(file),
         )
         const ranges = gone
           .filter((file) => /\.log(\.swap)?$/.test(file))

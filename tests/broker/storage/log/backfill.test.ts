@@ -51,7 +51,7 @@ const committed = (): string[] => committedRecords(scene.log).map(({ value }) =>
 
 async function heal(): Promise<void> {
   const read = async (offset: number): Promise<BatchView[]> => whole.slice(offset)
-  for (const range of scene.log.missing.all) await scene.log.backfill.fill({ ...range, read })
+  for (const range of scene.log.missing.all) await scene.log.backfill.run({ ...range, read })
 }
 
 test.each([
