@@ -162,7 +162,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     ],
   ),
   provision: ['broker/config', 'provision/**'],
-  packaging: ['cli', 'client', 'provision/**', 'streams/**'],
+  packaging: ['broker/storage/**', 'cli', 'client', 'provision/**', 'streams/**'],
   release: ['provision/release'],
   stacks: ['diagnosis', 'broker/config', 'provision/**'],
 }
