@@ -24,10 +24,11 @@ import type { Place, Run, Verb } from './verbs/verb.ts'
 
 const MAX_FIRST_PORT = 65_533
 
-/** Only some verbs have `without` and `clusterName`. */
+/** Only some verbs have `without`, `clusterName` and `acceptUnreachable`. */
 interface Options extends TargetOptions {
   readonly without?: readonly number[]
   readonly clusterName?: string
+  readonly acceptUnreachable?: true
   readonly json?: true
 }
 
@@ -181,8 +182,12 @@ async function placeOf(options: Options): Promise<Place> {
   const progress = options.json === true ? silentProgress : createProgress(terminal)
   const target = await resolveTarget(options, process.cwd())
   if (target !== undefined) {
-    const { json = false, without, clusterName } = options
-    const meant = { ...(without && { without }), ...(clusterName !== undefined && { clusterName }) }
+    const { json = false, without, clusterName, acceptUnreachable } = options
+    const meant = {
+      ...(without && { without }),
+      ...(clusterName !== undefined && { clusterName }),
+      ...(acceptUnreachable && { acceptUnreachable }),
+    }
     return { kind: 'hosts', target, progress, json, ...meant }
   }
   if (process.platform === 'win32')

@@ -22,7 +22,7 @@ import type { AppliedRun } from '../applied/record.ts'
 import type { Undone } from '../applied/undone.ts'
 import { RecordedRun, whileRecorded } from './recorded-run.ts'
 import { riskLine, risksOf, type Risk } from './risks.ts'
-import { awaitSafe, controllerLast, disruptionsOf, refuseLastCopies, restartBroker } from './roll.ts'
+import { prepareRestart, controllerLast, disruptionsOf, refuseLastCopies, restartBroker } from './roll.ts'
 import { hostsInTurn, scheduleOf } from './schedule.ts'
 import * as services from '../steps/services.ts'
 import type { ServiceStart, PlannedHost, ReleasedHost, ServiceChange } from '../steps/services.ts'
@@ -229,7 +229,7 @@ export async function restartHosts(
         for (const host of controllerLast(those, view.image)) {
           const node = host.inventory.id
           await progress.step(`node ${node}`, async (result) => {
-            const image = await awaitSafe(hosts, host, roll)
+            const image = await prepareRestart(hosts, host, roll)
             assertLocked()
             await restartBroker(hosts, host, image, roll, restarted)
             result('restarted; it is back in sync and leads its partitions again')

@@ -13,7 +13,7 @@ import { refuseDeadNames } from './dead-names.ts'
 import { lookAtCluster, type ClusterLook, type PlannedChange } from './look.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { awaitSafe, refuseLastCopies, restartBroker, type RollOptions } from './roll.ts'
+import { prepareRestart, refuseLastCopies, restartBroker, type RollOptions } from './roll.ts'
 import { hostsInTurn, scheduleOf, type ChangeStage, type RestartStage, type StartStage } from './schedule.ts'
 import { probeBrokers } from '../steps/probe.ts'
 import {
@@ -206,7 +206,7 @@ async function takeTurn(
 ): Promise<void> {
   const node = host.inventory.id
   await options.progress.step(`node ${node}`, async (result) => {
-    const image = units.includes(BROKER_UNIT) ? await awaitSafe(hosts, host, options) : undefined
+    const image = units.includes(BROKER_UNIT) ? await prepareRestart(hosts, host, options) : undefined
     options.assertLocked()
     await inOrder(changes, options, done.changes)
     if (units.includes(QUORUM_UNIT)) {

@@ -53,6 +53,8 @@ export interface HostsOptions {
    * The operator confirms with this name which cluster is on the hosts, although cluster.yaml describes it differently.
    */
   readonly clusterName?: string
+  /** As in `RollOptions`. */
+  readonly acceptUnreachable?: boolean
   /** The operator undoes the changes of the recorded runs up to this number, although the checkout has not seen them. */
   readonly undo?: number | undefined
   /** A restore from the bucket prepares the hosts. So the prefix may be another cluster's, and nothing is written there. */

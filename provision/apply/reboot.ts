@@ -2,7 +2,7 @@
  * Reboots the hosts one at a time, the controller's last. A host reboots only while the partitions and the quorum can do
  * without it. Each host keeps the boot id that it had at the beginning, so a second run continues an interrupted one.
  */
-import { COMPANION_NAMES } from '../cluster-file/companions/list.ts'
+import { COMPANION_NAMES, companionPorts } from '../cluster-file/companions/list.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { viewCluster } from '../cluster/cluster-view.ts'
 import { askBootId, beginReboot, endReboot, REBOOTED, rebootHost } from '../commands/reboot.ts'
@@ -26,15 +26,19 @@ import { awaitReady, readOn, wishesOn } from '../steps/companions/host.ts'
 import { INSTALLERS } from '../steps/companions/list.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
 import type { PlannedHost } from '../steps/services.ts'
+import { probeBrokers } from '../steps/probe.ts'
+import { checkClientAccess, recordClientAccess, type ServedPort } from './client-access.ts'
 import { switchCompanions } from './companions.ts'
 import { controllerLast, refuseLastCopies, type RollOptions } from './roll.ts'
-import { refuseUnlessSpare, startThese } from './start-and-stop.ts'
+import { refuseUnlessSpare, returnLeaderships, startStopped } from './start-and-stop.ts'
 import { withHosts, type ChangingOptions } from './with-hosts.ts'
 
 export interface RebootOptions extends Omit<RollOptions, 'assertLocked'> {
   /** All nodes of the cluster. */
   readonly places: readonly PlannedNode[]
   readonly only?: number | undefined
+  /** The ports of other services that clients use. */
+  readonly services?: readonly Omit<ServedPort, 'host'>[]
   readonly connect: (node: Node) => Promise<Host>
 }
 
@@ -54,6 +58,10 @@ export function rebootHosts(target: HostsTarget, options: ChangingOptions, only?
       progress: options.progress,
       clock: interruptibleClock,
       acceptUnavailable: options.acceptUnavailable ?? false,
+      acceptUnreachable: options.acceptUnreachable,
+      services: companionPorts(settingsOf(target))
+        .filter(({ openTo }) => openTo === 'clients')
+        .map(({ port, use }) => ({ port, listener: use })),
       places: target.inventory.nodes,
       only,
       connect: async ({ inventory }) => (await connectTo(inventory, settingsOf(target))).host,
@@ -92,6 +100,8 @@ export async function rebootInTurn(nodes: readonly Node[], options: RebootOption
     for (const one of controllerLast(due, view.image)) {
       await locked(hosts, async (roll) => {
         await progress.step(`node ${one.inventory.id}`, async (result) => {
+          const services = options.services?.map((port) => ({ ...port, host: one.inventory.address }))
+          await recordClientAccess(hosts, one, roll, services)
           if (!roll.acceptUnavailable) await refuseUnlessSpare(one, hosts, places, roll, 'restarted')
           assertNotInterrupted()
           roll.assertLocked()
@@ -149,10 +159,14 @@ async function rebootAndReconnect(
   }
 }
 
-/** Waits until the node is in sync, and until the registry and the other services that clients use are ready there. */
-async function awaitServing(node: PlannedHost, all: readonly Node[], roll: RollOptions): Promise<void> {
+/** Waits until the node is in sync, its other services are ready, clients reach it, and it takes records. */
+async function awaitServing(
+  node: PlannedHost,
+  all: readonly PlannedHost[],
+  roll: RollOptions,
+): Promise<void> {
   await announceWork(node)
-  await startThese([node], all, roll)
+  await startStopped([node], all, roll)
   await switchCompanions([node], 'start', roll)
   for (const installer of COMPANION_NAMES.map((name) => INSTALLERS[name])) {
     const { companion } = installer
@@ -162,4 +176,10 @@ async function awaitServing(node: PlannedHost, all: readonly Node[], roll: RollO
     if (wishes !== undefined && found.unit !== undefined && !isForeign(companion, found))
       await roll.progress.step(companion.name, () => awaitReady(installer, node, wishes))
   }
+  await roll.progress.step('clients', async (result) => {
+    await checkClientAccess(all, node, roll)
+    await returnLeaderships([node], roll)
+    await probeBrokers([node])
+    result('a test record written and read')
+  })
 }

@@ -16,6 +16,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { ledByNode, missingLines, missingOnNode } from '../cluster/standing.ts'
 import { electPreferred } from '../cluster/broker-admin.ts'
 import { awaitServices, nodesOf, restart, type PlannedHost, type ServiceStart } from '../steps/services.ts'
+import { checkClientAccess, recordClientAccess } from './client-access.ts'
 import { lacksInTheWay } from '../steps/keys-before-restart.ts'
 
 export interface RollOptions {
@@ -23,6 +24,8 @@ export interface RollOptions {
   readonly clock: Clock
   /** The operator accepts that partitions are unavailable during restarts. */
   readonly acceptUnavailable: boolean
+  /** The operator accepts that a node's ports for clients are no longer reachable after its restart. */
+  readonly acceptUnreachable?: boolean | undefined
   /** Throws if this run has lost the lock of a host. */
   readonly assertLocked: () => void
   /** Records on the hosts that the run begins to change them. */
@@ -119,6 +122,16 @@ export async function awaitSafe(
   }
 }
 
+/** Makes the checks that come before `restartBroker`, and returns the image for it. */
+export async function prepareRestart(
+  hosts: readonly PlannedHost[],
+  host: PlannedHost,
+  options: RollOptions,
+): Promise<MetadataImage> {
+  await recordClientAccess(hosts, host, options)
+  return awaitSafe(hosts, host, options)
+}
+
 export function refusal(
   hosts: readonly PlannedHost[],
   found: readonly Disruption[],
@@ -156,8 +169,9 @@ async function awaitReturn(
   hosts: readonly PlannedHost[],
   host: PlannedHost,
   before: MetadataImage,
-  { progress, clock }: RollOptions,
+  options: RollOptions,
 ): Promise<void> {
+  const { progress, clock } = options
   const node = nodesOf([host])[0]!
   const deadline = clock.monotonicMs() + RETURN_TIMEOUT_MS
   const tell = tellNowAndThen(progress, clock)
@@ -171,6 +185,7 @@ async function awaitReturn(
     )
   }
   await awaitServices(hosts, BROKER_UNIT, follows, clock, [host], left())
+  await checkClientAccess(hosts, host, options)
   const leads = ({ image }: ClusterView): readonly string[] => {
     if (image === undefined) return ['the quorum does not answer']
     return tell(missingOnNode(node, before, image).flatMap(([id, missing]) => missingLines(id, missing)))

@@ -23,6 +23,9 @@ import type { Node } from '../hosts/node.ts'
 import { unitState } from '../steps/units.ts'
 import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
 
+const ELECTION_ATTEMPTS = 5
+const ELECTION_PAUSE_MS = 1_000
+
 /**
  * Starts services that are down, on one host or on all that can be reached. Then lets the brokers lead their preferred
  * partitions again.
@@ -54,6 +57,16 @@ export async function startThese(
   nodes: readonly Node[],
   roll: RollOptions,
 ): Promise<readonly UnitOnNode[]> {
+  const started = await startStopped(hosts, nodes, roll)
+  await returnLeaderships(hosts, roll)
+  return started
+}
+
+export async function startStopped(
+  hosts: readonly PlannedHost[],
+  nodes: readonly Node[],
+  roll: RollOptions,
+): Promise<readonly UnitOnNode[]> {
   const look = await roll.progress.step('inspect', async (result) => {
     const found = await lookForStopped(hosts, nodes)
     result(`${found.services.length} to start`)
@@ -61,11 +74,25 @@ export async function startThese(
   })
   const done: Done = { changes: [], deeds: [] }
   await carryOut(hosts, look, roll, 'start', done)
-  // This also helps brokers that started with their machine.
+  return done.deeds.map(({ node, unit }) => ({ node, unit }))
+}
+
+/** This also helps brokers that started with their machine. A busy controller may let an election time out. */
+export async function returnLeaderships(
+  hosts: readonly PlannedHost[],
+  { clock }: RollOptions,
+): Promise<void> {
   const { image } = await viewCluster(hosts[0]!, nodesOf(hosts))
   const theirs = image === undefined ? new Map<string, number[]>() : preferredBy(nodesOf(hosts), image)
-  if (theirs.size > 0) await electPreferred(hosts[0]!, hosts, theirs)
-  return done.deeds.map(({ node, unit }) => ({ node, unit }))
+  if (theirs.size === 0) return
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await electPreferred(hosts[0]!, hosts, theirs)
+    } catch (error) {
+      if (attempt === ELECTION_ATTEMPTS) throw error
+      await clock.sleep(ELECTION_PAUSE_MS)
+    }
+  }
 }
 
 /**

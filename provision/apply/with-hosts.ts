@@ -85,8 +85,8 @@ export function tellLeft(nodes: readonly number[], progress: Progress): void {
 
 /** For a verb that has locked the hosts. */
 export function rollOptions(
-  { progress, acceptUnavailable = false }: ChangingOptions,
+  { progress, acceptUnavailable = false, acceptUnreachable }: ChangingOptions,
   assertLocked: () => void,
 ): RollOptions {
-  return { progress, clock: interruptibleClock, acceptUnavailable, assertLocked }
+  return { progress, clock: interruptibleClock, acceptUnavailable, acceptUnreachable, assertLocked }
 }

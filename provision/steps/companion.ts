@@ -147,7 +147,7 @@ export function jsonText(value: object): string {
 }
 
 /** Undefined if the file is missing or damaged. */
-export function jsonIn<T>(file: ReadFile | undefined): Partial<T> | undefined {
+export function jsonIn<T>(file: Pick<ReadFile, 'text'> | undefined): Partial<T> | undefined {
   try {
     return (JSON.parse(file?.text ?? '') as Partial<T> | null) ?? undefined
   } catch {

@@ -3,6 +3,7 @@ import { EXIT_CODES } from '../operator/outcome.ts'
 import {
   DEFAULT_THROTTLE_MIB,
   acceptUnavailableOption,
+  acceptUnreachableOption,
   clusterNameOption,
   nodeOption,
   throttleOption,
@@ -21,6 +22,7 @@ export const addNode = verb<AcceptUnavailable & Throttle & { readonly node: numb
     nodeOption('the new node').makeOptionMandatory(),
     throttleOption(),
     acceptUnavailableOption(),
+    acceptUnreachableOption(),
     clusterNameOption(),
   ],
   async hosts({ target, ...options }, { node, throttle = DEFAULT_THROTTLE_MIB, acceptUnavailable = false }) {

@@ -13,6 +13,7 @@ import { interruptible } from './interruptible.ts'
 import { firstUserText } from './users.ts'
 import {
   acceptUnavailableOption,
+  acceptUnreachableOption,
   clusterNameOption,
   withoutOption,
   undoOption,
@@ -29,7 +30,13 @@ export const apply = verb<AcceptUnavailable & Undo>({
     'Creates the cluster that cluster.yaml describes, or changes what differs from it, and nothing else. ' +
     'This also runs when you name no command.\n\n' +
     'Hosts get the release of this checkout, unless cluster.yaml has the key release.',
-  options: [acceptUnavailableOption(), withoutOption(), clusterNameOption(), undoOption()],
+  options: [
+    acceptUnavailableOption(),
+    acceptUnreachableOption(),
+    withoutOption(),
+    clusterNameOption(),
+    undoOption(),
+  ],
   async hosts({ target, ...options }, { acceptUnavailable = false, undo }) {
     const { provisionHosts } = await import('../apply/apply-hosts.ts')
     return provisioned(await provisionHosts(target, { ...options, acceptUnavailable, undo }))

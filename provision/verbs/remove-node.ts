@@ -7,6 +7,7 @@ import {
   DEFAULT_THROTTLE_MIB,
   LOST_CERTIFICATE,
   acceptUnavailableOption,
+  acceptUnreachableOption,
   clusterNameOption,
   nodeOption,
   throttleOption,
@@ -26,6 +27,7 @@ export const removeNode = verb<AcceptUnavailable & Throttle & { readonly node: n
     nodeOption('node to remove').makeOptionMandatory(),
     throttleOption(),
     acceptUnavailableOption(),
+    acceptUnreachableOption(),
     clusterNameOption(),
   ],
   async hosts({ target, ...options }, { node, throttle = DEFAULT_THROTTLE_MIB, acceptUnavailable = false }) {

@@ -5,6 +5,7 @@ import { COMPANION_NAMES, type CompanionName } from '../cluster-file/companions/
 import { EXIT_CODES } from '../operator/outcome.ts'
 import {
   acceptUnavailableOption,
+  acceptUnreachableOption,
   clusterNameOption,
   withoutOption,
   nodeOption,
@@ -34,6 +35,7 @@ export const restart = verb<
     ]),
     new Option('--reboot', 'reboot the machines').conflicts('unit'),
     acceptUnavailableOption(),
+    acceptUnreachableOption(),
     withoutOption(),
     clusterNameOption(),
   ],

@@ -7,6 +7,7 @@ import { COMPANION_NAMES } from '../cluster-file/companions/list.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
 import {
   acceptUnavailableOption,
+  acceptUnreachableOption,
   clusterNameOption,
   withoutOption,
   verb,
@@ -29,6 +30,7 @@ export const rollback = verb<
       COMPANION_NAMES,
     ),
     acceptUnavailableOption(),
+    acceptUnreachableOption(),
     withoutOption(),
     clusterNameOption(),
   ],

@@ -6,6 +6,7 @@ import { EXIT_CODES } from '../operator/outcome.ts'
 import { UsageError } from '../operator/provision-error.ts'
 import {
   acceptUnavailableOption,
+  acceptUnreachableOption,
   clusterNameOption,
   verb,
   withoutOption,
@@ -44,6 +45,7 @@ export const secure = verb<SecureOptions>({
     ),
     new Option('--allow-plain', 'undo --require: clients without TLS or authentication get all permissions'),
     acceptUnavailableOption(),
+    acceptUnreachableOption(),
     withoutOption(),
     clusterNameOption(),
   ],

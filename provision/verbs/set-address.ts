@@ -2,7 +2,14 @@
 import { Argument } from 'commander'
 
 import { EXIT_CODES } from '../operator/outcome.ts'
-import { acceptUnavailableOption, clusterNameOption, parseId, verb, type AcceptUnavailable } from './verb.ts'
+import {
+  acceptUnavailableOption,
+  acceptUnreachableOption,
+  clusterNameOption,
+  parseId,
+  verb,
+  type AcceptUnavailable,
+} from './verb.ts'
 
 export const setAddress = verb<AcceptUnavailable>({
   name: 'set-address',
@@ -14,7 +21,7 @@ export const setAddress = verb<AcceptUnavailable>({
     new Argument('<node>', 'id of the node').argParser(parseId),
     new Argument('[ip]', 'its new address (default: the one in cluster.yaml, or from the AWS stack)'),
   ],
-  options: [acceptUnavailableOption(), clusterNameOption()],
+  options: [acceptUnavailableOption(), acceptUnreachableOption(), clusterNameOption()],
   async hosts({ target, ...options }, { acceptUnavailable = false }, [node, ip]) {
     const { setAddress: move } = await import('../membership/set-address.ts')
     const moved = await move(target, { ...options, acceptUnavailable }, Number(node), ip)

@@ -10,6 +10,7 @@ import { interruptible } from './interruptible.ts'
 import {
   DEFAULT_THROTTLE_MIB,
   acceptUnavailableOption,
+  acceptUnreachableOption,
   clusterNameOption,
   hostsOnly,
   throttleOption,
@@ -37,6 +38,7 @@ export const setBrokers = verb<AcceptUnavailable & Throttle & { readonly yes?: t
     hostsOnly(new Option('--yes', 'do not ask: clients can reach the new ports')),
     hostsOnly(throttleOption()),
     acceptUnavailableOption(),
+    acceptUnreachableOption(),
     clusterNameOption(),
   ],
   async hosts(

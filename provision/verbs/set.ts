@@ -5,6 +5,7 @@ import { EXIT_CODES } from '../operator/outcome.ts'
 import { UsageError } from '../operator/provision-error.ts'
 import {
   acceptUnavailableOption,
+  acceptUnreachableOption,
   clusterNameOption,
   withoutOption,
   verb,
@@ -25,6 +26,7 @@ export const set = verb<SetOptions>({
   options: [
     new Option('--unset <key...>', 'settings to restore to their defaults'),
     acceptUnavailableOption(),
+    acceptUnreachableOption(),
     withoutOption(),
     clusterNameOption(),
   ],

@@ -4,6 +4,7 @@ import { Option } from 'commander'
 import { EXIT_CODES } from '../operator/outcome.ts'
 import {
   acceptUnavailableOption,
+  acceptUnreachableOption,
   clusterNameOption,
   withoutOption,
   undoOption,
@@ -23,6 +24,7 @@ export const upgrade = verb<AcceptUnavailable & Undo & { readonly preview?: true
   options: [
     new Option('--preview', 'show the versions and the upgrade notes, and change nothing'),
     acceptUnavailableOption(),
+    acceptUnreachableOption(),
     withoutOption(),
     clusterNameOption(),
     undoOption(),

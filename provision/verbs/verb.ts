@@ -136,6 +136,13 @@ export function acceptUnavailableOption(): Option {
   )
 }
 
+/** For all verbs that restart brokers. The value is part of the verb's place. */
+export function acceptUnreachableOption(): Option {
+  return hostsOnly(
+    new Option('--accept-unreachable', "continue even if a restarted node's client ports no longer answer"),
+  )
+}
+
 /** For all verbs that change hosts. */
 export function clusterNameOption(): Option {
   return hostsOnly(

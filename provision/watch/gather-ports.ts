@@ -1,23 +1,13 @@
-/**
- * Tries the addresses that the brokers give to clients, from this machine and from each host, and the ports of the quorum.
- * A try opens a connection and sends nothing. So brokers count neither a client nor a failed login.
- */
-import { once } from 'node:events'
-import { connect } from 'node:net'
-
+/** Tries the addresses that the brokers give to clients, from this machine and from each host, and the ports of the quorum. */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { CONNECT_SECONDS, parseTries, resultOf, tryPorts } from '../commands/addresses.ts'
-import type { Port, TryResult } from '../commands/addresses.ts'
+import type { TryResult } from '../commands/addresses.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
+import { advertisedPorts, tryFrom, tryFromHere, type ClientPort } from '../cluster/ports.ts'
 import { PORTS, QUORUM_UNIT } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
-import { BROKERS } from '../plan/security.ts'
 import type { BlockedPort } from './extra-ports.ts'
 
-export interface ClientPort extends Port {
-  readonly broker: number
-  readonly listener: string
-}
+export { tryFromHere, type ClientPort }
 
 export interface TriedPort extends ClientPort {
   /** The result on this machine. Undefined if this machine is one of the nodes. */
@@ -27,17 +17,10 @@ export interface TriedPort extends ClientPort {
 }
 
 export async function tryClientPorts(
-  { brokers }: Pick<MetadataImage, 'brokers'>,
+  image: Pick<MetadataImage, 'brokers'>,
   nodes: readonly Node[],
 ): Promise<TriedPort[]> {
-  const ports = [...brokers.values()]
-    .filter(({ shuttingDown }) => !shuttingDown)
-    .toSorted((a, b) => a.id - b.id)
-    .flatMap(({ id, endpoints }) =>
-      endpoints
-        .filter(({ listener }) => listener !== BROKERS)
-        .map(({ listener, host, port }) => ({ broker: id, listener, host, port })),
-    )
+  const ports = advertisedPorts(image)
   const [here, onHosts] = await Promise.all([
     Promise.all(ports.map((port) => tryFromHere(port))),
     Promise.all(nodes.map(async (node) => [node.inventory.id, await tryFrom(node, ports)] as const)),
@@ -58,25 +41,4 @@ export async function unreachedMembers(node: Node, nodes: readonly PlannedNode[]
       ? []
       : [{ address: host, port, isSilent: results![index] === 'no answer' }],
   )
-}
-
-/** Returns the results in the order of `ports`. Undefined if the host cannot be asked. */
-function tryFrom({ host }: Node, ports: readonly Port[]): Promise<TryResult[] | undefined> {
-  return host.run(tryPorts(ports)).then(
-    ({ stdout }) => parseTries(stdout, ports.length),
-    () => undefined,
-  )
-}
-
-/** `isOwn` says that the address is one of this machine. */
-export async function tryFromHere({ host, port }: Port): Promise<{ result: TryResult; isOwn: boolean }> {
-  const socket = connect({ host, port })
-  try {
-    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_SECONDS * 1_000) })
-    return { result: 'open', isOwn: socket.localAddress === socket.remoteAddress }
-  } catch (error) {
-    return { result: resultOf(String((error as NodeJS.ErrnoException).code)), isOwn: false }
-  } finally {
-    socket.destroy()
-  }
 }

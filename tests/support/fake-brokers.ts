@@ -1,5 +1,6 @@
 /** Brokers that are registered and do nothing else, for tests whose metadata must have some. */
 import type { ClusterMetadata } from '../../broker/metadata/cluster-metadata.ts'
+import type { Endpoint } from '../../broker/metadata/image.ts'
 import { brokerKey, encodeBroker } from '../../broker/metadata/keys.ts'
 
 /** Registers these ids. An id that is registered already gets a new registration. */
@@ -21,9 +22,9 @@ export async function removeFakes(metadata: ClusterMetadata, ...ids: readonly nu
 }
 
 /** A registration without details, except that the broker may be short of disk space, or may share a node. */
-export function encodedBroker(isShort = false, node?: number): string {
+export function encodedBroker(isShort = false, node?: number, endpoints: readonly Endpoint[] = []): string {
   return encodeBroker({
-    endpoints: [],
+    endpoints,
     rack: null,
     ...(node !== undefined && { node }),
     shuttingDown: false,

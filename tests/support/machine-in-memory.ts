@@ -17,9 +17,10 @@ import {
   encodePartitionState,
   encodeTopic,
 } from '../../broker/metadata/keys.ts'
+import type { Endpoint } from '../../broker/metadata/image.ts'
 import { appendAudit } from '../../provision/commands/audit.ts'
 import { certificatesIn } from '../../common/runtime/pem.ts'
-import { lookAtAddresses, lookForBlocked } from '../../provision/commands/addresses.ts'
+import { lookAtAddresses, lookForBlocked, tryPorts } from '../../provision/commands/addresses.ts'
 import { READ_LIST } from '../../provision/cluster/unsecured-clients.ts'
 import { takeBackup } from '../../provision/commands/backups.ts'
 import { lookAtCertificates } from '../../provision/commands/certificates.ts'
@@ -87,6 +88,7 @@ export class Fate {
   /** The leaders that are not the preferred ones, by "topic-partition". */
   readonly leaders = new Map<string, number>()
   controller = 1
+  failingElections = 0
   /** The control machine dies before the command with this number, counted from 1. */
   diesBefore = Infinity
   commands = 0
@@ -110,6 +112,7 @@ export class Fate {
 
   /** Does what provision/on-host/broker-admin.ts asks of the brokers. */
   askBrokers([verb, , key]: readonly string[], input: string): void {
+    if (verb === 'elect-preferred' && this.failingElections-- > 0) throw new HostError('REQUEST_TIMED_OUT')
     if (verb === 'elect-preferred') this.leaders.clear()
     if (verb === 'set') this.overrides.set(key!, input)
     if (verb === 'unset') this.overrides.delete(key!)
@@ -177,6 +180,9 @@ export class MachineInMemory implements Host {
   addresses: readonly string[]
   /** The addresses to which a firewall blocks the way. */
   blocked: readonly string[] = []
+  /** What its broker advertises. */
+  endpoints: readonly Endpoint[] = []
+  onBrokerStart = (): void => {}
   current: string | undefined
   /** The free space of the file system that has the releases. */
   freeKiB = 10_000_000
@@ -280,6 +286,10 @@ export class MachineInMemory implements Host {
     }
     if (same(command, lookAtAddresses())) return this.addresses.join(' ')
     if (same(command, lookForBlocked(0, []))) return this.blocked.join('\n')
+    if (same(command, tryPorts([]))) {
+      const hosts = valuesOf(command).filter((_, at) => at % 2 === 0)
+      return hosts.map((host, at) => `${at} ${this.blocked.includes(host) ? '' : 'open'}`).join('\n')
+    }
     if (command === READ_LIST) return `0\n${this.entries.get(command.argv.slice(-2).join('/'))?.text ?? ''}`
     if (same(command, files.lookAt(''))) return this.#lookAt(first)
     if (same(command, lookAtKernel([], []))) return this.#lookAtKernel(first.split(' '), second.split(' '))
@@ -472,6 +482,7 @@ export class MachineInMemory implements Host {
     if (text === undefined || this.current === undefined) throw new HostError(`${this.name}: no ${unit}`)
     this.starts += 1
     if (unit === 'broker.service') this.#handOver()
+    if (unit === 'broker.service') this.onBrokerStart()
     if (this.#fails(unit)) return void this.processes.delete(unit)
     const isQuorum = unit === 'quorum.service'
     if (isQuorum && !this.entries.has(CERTIFICATE_FILES[unit]))
@@ -565,7 +576,10 @@ export class MachineInMemory implements Host {
       ...(brokers.length === 0
         ? []
         : [['/cluster/id', encodeClusterId('S655TMcnTLS_fixbGP-bEg')] as [string, string]]),
-      ...brokers.map(({ id }): [string, string] => [`/brokers/ids/${id}`, encodedBroker()]),
+      ...brokers.map(({ id, endpoints }): [string, string] => [
+        `/brokers/ids/${id}`,
+        encodedBroker(false, undefined, endpoints),
+      ]),
       [brokerConfigKey(''), encodeConfigs(this.#fate.overrides)],
       ['/controller', encodeController(this.#fate.controller, 0)],
       ...this.#topics(brokers),

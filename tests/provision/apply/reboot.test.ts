@@ -1,5 +1,7 @@
 /** Rolling reboots of three machines in memory. tests/hosts/journey/restarts.test.ts reboots hosts with systemd. */
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { createServer, type AddressInfo, type Server } from 'node:net'
 import { mkdirSync, utimesSync, writeFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 
@@ -74,11 +76,12 @@ function connectionTo(machine: MachineInMemory): Host {
   return { name, run: via('run'), attempt: via('attempt'), hold, close: () => {} }
 }
 
-function reboot(only?: number): Promise<number[]> {
+function reboot(only?: number, acceptUnreachable = false): Promise<number[]> {
   return rebootInTurn(trial.hosts(), {
     ...trial.options(),
     places: trial.places,
     only,
+    acceptUnreachable,
     connect: async ({ inventory }) => connectionTo(trial.machine(inventory.id)),
   })
 }
@@ -113,6 +116,81 @@ test('no host reboots if a topic or the quorum needs one', async () => {
   trial.machine(3).processes.delete(QUORUM_UNIT)
   await expect(reboot()).rejects.toThrow('node 2 cannot be restarted without stopping the quorum')
   expect(reboots).toEqual([])
+})
+
+test('an election that times out is repeated', async () => {
+  trial.fate.failingElections = 2
+  expect(await reboot()).toEqual([2, 3, 1])
+  expect(trial.fate.leaders.size).toBe(0)
+})
+
+describe('ports for clients', () => {
+  const servers = new Map<number, Server>()
+  const portOf = (id: number): number => trial.machine(id).endpoints[0]!.port
+  const closeAtStart = (id: number): void =>
+    void (trial.machine(id).onBrokerStart = () => servers.get(id)!.close())
+  const restarts = (): number[] => trial.machines.map(({ starts }) => starts - 2)
+
+  async function listen(id: number, wanted = 0): Promise<void> {
+    const server = createServer((socket) => socket.destroy()).listen(wanted, '127.0.0.1')
+    servers.set(id, server)
+    await once(server, 'listening')
+    const { port } = server.address() as AddressInfo
+    trial.machine(id).endpoints = [{ listener: 'CLIENTS', securityProtocol: 'SSL', host: '127.0.0.1', port }]
+  }
+
+  beforeEach(() => Promise.all([1, 2, 3].map((id) => listen(id))))
+  afterEach(() => servers.forEach((server) => server.close()))
+
+  test('a port that a reboot closes stops this run and the next, until it is open again', async () => {
+    trial.fate.topics.set('orders', [[2, 1, 3]])
+    closeAtStart(2)
+    const words = `this machine cannot connect to 127.0.0.1:${portOf(2)} (broker 2, CLIENTS): refused`
+    await expect(reboot()).rejects.toThrow(words)
+    await expect(reboot()).rejects.toThrow(words)
+    await expect(reboot(3)).rejects.toThrow(words)
+    expect(reboots).toEqual([2])
+    expect(trial.fate.leaders.get('orders-0')).toBe(1)
+    await listen(2, portOf(2))
+    expect(await reboot()).toEqual([3, 1])
+  })
+
+  test('--accept-unreachable continues, and later runs do not ask again', async () => {
+    closeAtStart(2)
+    await expect(reboot()).rejects.toThrow('--accept-unreachable')
+    expect(await reboot(undefined, true)).toEqual([3, 1])
+    expect(await reboot()).toHaveLength(3)
+  })
+
+  test('ports that nobody reached before do not count', async () => {
+    for (const machine of trial.machines) machine.blocked = ['127.0.0.1']
+    servers.forEach((server) => server.close())
+    expect(await reboot()).toHaveLength(3)
+  })
+
+  test('apply stops too, also with --accept-unavailable, and if only a node has lost its way', async () => {
+    trial.machine(2).onBrokerStart = () => (trial.machine(3).blocked = ['127.0.0.1'])
+    for (const acceptUnavailable of [false, true])
+      await expect(trial.apply({ memoryMiB: 3000 }, acceptUnavailable)).rejects.toThrow(
+        'node 3 cannot connect',
+      )
+    expect(restarts()).toEqual([0, 1, 0])
+  })
+
+  test.each([
+    ['is removed', undefined, true],
+    ['moves to a name that only the nodes do not reach', 'localhost', true],
+    ['moves to a wrong address', '127.0.0.2', false],
+  ])('a listener %s', async (_, host, continues) => {
+    const machine = trial.machine(2)
+    const [former] = machine.endpoints
+    trial.machine(3).blocked = ['localhost']
+    machine.onBrokerStart = () =>
+      (machine.endpoints = [{ ...former!, ...(host ? { host } : { listener: 'OTHER', port: 1 }) }])
+    const outcome = await trial.apply({ memoryMiB: 3000 }).then(() => 'done', String)
+    expect(outcome).toMatch(continues ? /^done$/ : /The address has changed/)
+    expect(restarts()).toEqual(continues ? [1, 1, 1] : [0, 1, 0])
+  })
 })
 
 test('the marker of an earlier boot counts for a day, and only for its scope', () => {
