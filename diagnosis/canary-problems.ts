@@ -3,7 +3,7 @@ import { nodeOfBroker } from '../common/broker-ids.ts'
 import type { NamedNode, Problem } from './known-problems.ts'
 import type { Place } from './places.ts'
 import { causeFrom, logsAt, sinceText, verbAt } from './symptom-words.ts'
-import { cure } from './steps.ts'
+import { cure, run, say } from './steps.ts'
 import type { ErrorName } from '../common/protocol/errors.ts'
 
 const DEEDS = {
@@ -62,6 +62,18 @@ function hasTrouble({ failure, times }: CanaryReport): boolean {
   return failure !== undefined || slowStepOf(times) !== undefined
 }
 
+/** A broker's log says nothing about a connection that never arrives. */
+function ofNetwork({ step, error, reason = '' }: CanaryFailure, place: Place): Partial<Problem> {
+  if (reason.includes('has no address in DNS'))
+    return {
+      causeKind: 'wrong-advertised-address',
+      cause: 'DNS does not know the name that the broker gives to clients.',
+      ...say('restore the name in DNS, or correct the advertised address'),
+    }
+  const isCutOff = step === 'connect' && ['NETWORK_EXCEPTION', 'REQUEST_TIMED_OUT'].includes(error)
+  return isCutOff && place.kind === 'hosts' ? run(verbAt(place, 'doctor')) : {}
+}
+
 export function canaryProblems(
   reports: readonly CanaryReport[],
   nodes: readonly NamedNode[],
@@ -95,7 +107,7 @@ export function canaryProblems(
       const ofItsUser =
         (step === 'login' || error.endsWith('AUTHORIZATION_FAILED')) &&
         cure`to give the console its password and permissions again: [[${verbAt(place, 'apply')}]]. If that does not help, look for an ACL that denies, with kafka-acls --list`
-      return [{ kind: 'canary-fails', ...common, text, ...cause, ...ofItsUser }]
+      return [{ kind: 'canary-fails', ...common, text, ...cause, ...ofItsUser, ...ofNetwork(failure, place) }]
     }
     const step = isSlow ? slowStepOf(times) : undefined
     if (step === undefined) return []

@@ -59,7 +59,7 @@ const EFFECTS: Readonly<Record<string, Effects>> = {
   },
   'no-broker-answers': { any: ['node-gone', 'no-controller', ...PARTITIONS, ...CLIENTS] },
   'node-gone': {
-    same: [...PARTS_OF_NODE, ...MEMBER, ...OUTAGE_CAUSES],
+    same: [...PARTS_OF_NODE, ...MEMBER, ...OUTAGE_CAUSES, 'canary-fails'],
     any: ['no-controller', 'quorum-port-blocked', ...PARTITIONS],
   },
   'quorum-down': { same: OUTAGE_CAUSES },
@@ -93,7 +93,7 @@ const EFFECTS: Readonly<Record<string, Effects>> = {
   'group-still': { same: ['group-late'] },
 } satisfies Partial<Record<ProblemKind, Effects>>
 
-type Identity = Pick<Finding, 'kind' | 'node' | 'about' | 'names'>
+type Identity = Pick<Finding, 'kind' | 'node' | 'about' | 'names' | 'causeKind'>
 
 export function isEffectOf(effect: Identity, cause: Identity): boolean {
   const { same = [], any = [], named = [] } = EFFECTS[cause.kind] ?? {}
@@ -108,9 +108,10 @@ function namesAll(cause: Identity, effect: Identity, what: 'groups' | 'topics'):
   return names.length > 0 && names.every((name) => cause.names?.[what]?.includes(name))
 }
 
-/** Partitions that are not well explain no client's trouble in another topic. But all clients need the internal topics. */
+/** Partitions that are not well explain no client's trouble that has its own cause, or is in another topic. But all clients need the internal topics. */
 function isElsewhere(effect: Identity, cause: Identity): boolean {
   if (!cause.kind.startsWith('partitions-') || effect.kind.startsWith('partitions-')) return false
+  if (effect.causeKind !== undefined) return true
   const [unwell = [], used = []] = [cause.names?.topics, effect.names?.topics]
   const areKnown = used.length > 0 && unwell.length > 0 && unwell.length < MAX_NAMED_TOPICS
   return areKnown && !unwell.some((topic) => topic.startsWith('__') || used.includes(topic))

@@ -18,6 +18,8 @@ export interface Finding {
   /** What is wrong, in one line. */
   readonly problem: string
   readonly cause: string
+  /** Only for a symptom whose cause was found: the kind of that cause. */
+  readonly causeKind?: string
   /** Why it matters. */
   readonly why: string
   /** What fixes the problem: a command line, or instructions if no command does. */

@@ -11,7 +11,7 @@ export function findingsOf(problems: readonly Problem[], place: Place): Finding[
 }
 
 function explained(problem: Problem, place: Place): Finding {
-  const { kind, node, text, about, names, command } = problem
+  const { kind, node, text, about, names, command, causeKind } = problem
   const { isSymptom = problem.cause === undefined && KNOWN_PROBLEMS[kind].symptomOf !== undefined } = problem
   const usual = adviceFor(problem, place)
   return {
@@ -20,6 +20,7 @@ function explained(problem: Problem, place: Place): Finding {
     node: node?.id ?? null,
     problem: text,
     cause: `${isSymptom ? 'not known. Possibly ' : ''}${problem.cause ?? usual.cause}`,
+    ...(causeKind !== undefined && { causeKind }),
     why: problem.why ?? usual.why,
     ...cureIn(command === undefined ? usual : { ...problem, command }),
     ...(isSymptom && { evidence: [] }),

@@ -1,6 +1,6 @@
 /** What the timer of a host leaves for its console: those findings of `doctor` that the console cannot find itself. */
 import type { Finding } from './finding.ts'
-import type { ProblemKind } from './known-problems.ts'
+import type { Problem, ProblemKind } from './known-problems.ts'
 import type { Software } from './software-problems.ts'
 
 /** In memory, so that a full disk can be reported, and a boot leaves no old result. */
@@ -8,10 +8,14 @@ export const HOST_REPORT_FILE = '/run/brokerkit-check/result.json'
 /** The `about` of findings on the disks of the quorum and of the operating system. */
 export const SYSTEM_DISK = 'system disk'
 
+export type KnownCause = Pick<Finding, 'causeKind' | 'cause' | 'command' | 'steps'>
+
 /** Consoles of different releases read this, so a field may be added, but not changed. */
 export interface HostReport {
   readonly atMs: number
   readonly findings: readonly Finding[]
+  /** Why services are down, as far as that is known. A key is "broker", "quorum", a companion's name, or an extra broker's id. */
+  readonly causes?: Readonly<Record<string, KnownCause>>
   readonly software: Software
   /** The broker or the quorum's member was down. */
   readonly hasEnded: boolean
@@ -40,6 +44,23 @@ export const OUTAGE_CAUSES = [
   'wrong-meta-properties',
   'wrong-setting',
 ] as const satisfies readonly ProblemKind[]
+
+const SERVICES: Partial<Readonly<Record<ProblemKind, string>>> = {
+  'no-broker-answers': 'broker',
+  'node-gone': 'broker',
+  'disk-failing': 'broker',
+  'quorum-without-majority': 'quorum',
+  'quorum-down': 'quorum',
+  'quorum-member-unwell': 'quorum',
+  'worker-down': 'connect',
+  'console-down': 'console',
+}
+
+/** The key in `causes` for a symptom of an outage. */
+export function serviceOf({ kind, about }: Pick<Problem, 'kind' | 'about'>): string | undefined {
+  const isNamed = ['service-down', 'extra-broker-missing', 'unit-restarted'].includes(kind)
+  return isNamed ? about?.replace(/\.service$/, '') : SERVICES[kind]
+}
 
 /** The kinds of the alert rule `host`. */
 export const HOST_KINDS: readonly ProblemKind[] = [

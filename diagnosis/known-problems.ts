@@ -177,7 +177,7 @@ const ENTRIES = {
   'disk-read-only': {
     severity: 'critical',
     cause:
-      '/etc/fstab or somebody has mounted it so, or the kernel has after an error. First read dmesg. If it shows errors, run fsck or replace the disk instead.',
+      '/etc/fstab or somebody has mounted it so, or the kernel has after an error. If dmesg shows I/O errors, replace the disk (docs/runbooks/disks.md).',
     why: 'the broker cannot write records, so its partitions have one replica fewer.',
     cure: (on) => run(`${on} findmnt --options ro`),
   },
@@ -417,7 +417,7 @@ const ENTRIES = {
     severity: 'critical',
     cause: 'another process listens on a port that the service needs.',
     why: 'the service cannot start.',
-    cure: (on, { host }, problem = '') => {
+    cure: (on, { id, host }, problem = '') => {
       const named = /cannot listen on \S+:(\d+)/.exec(problem)?.[1]
       const usual = [
         ...[9091, 9092].flatMap((port) =>
@@ -427,7 +427,8 @@ const ENTRIES = {
         2380,
       ]
       const ports = named === undefined || usual.includes(Number(named)) ? usual : [named]
-      return run(`${on} 'sudo ss -ltnp "( ${ports.map((port) => `sport = :${port}`).join(' or ')} )"'`)
+      const filter = ports.map((port) => `sport = :${port}`).join(' or ')
+      return cure`[[${on} 'sudo ss -ltnp "( ${filter} )"']]; stop the other program, then: [[${PROVISION} start --node ${id}]]`
     },
   },
   'file-unreadable': {
@@ -449,7 +450,7 @@ const ENTRIES = {
     why: 'the service cannot start, or takes a log directory offline.',
     cure: (on) =>
       run(
-        `${on} 'sudo chown -R kafka:kafka /home/kafka/logs /home/kafka/quorum; sudo systemctl restart quorum broker'`,
+        `${on} 'sudo chown -R kafka:kafka /home/kafka/logs /home/kafka/quorum; sudo systemctl reset-failed quorum broker; sudo systemctl restart quorum broker'`,
       ),
   },
   'address-missing': {
@@ -499,7 +500,8 @@ const ENTRIES = {
     severity: 'critical',
     cause: 'the data volume is not attached, was attached too late, or its file system could not be mounted.',
     why: 'the broker does not start without its records (docs/runbooks/units.md). Meanwhile its replicas are missing.',
-    cure: (on) => run(`${on} 'sudo mount /home/kafka/logs && sudo systemctl start broker'`),
+    cure: (on) =>
+      cure`[[${on} 'sudo mount /home/kafka/logs && sudo systemctl start broker']]; if that fails: [[${DOCTOR}]]`,
   },
   'broker-down': {
     severity: 'critical',
@@ -1001,6 +1003,7 @@ export interface Problem extends Partial<Cure> {
   readonly text: string
   /** Marks a symptom whose kind is none, or whose own `cause` lists only what is possible. */
   readonly isSymptom?: boolean
+  readonly causeKind?: string
   /** This field, the next ones and the cure replace the usual texts of this kind of problem. */
   readonly severity?: Severity
   readonly cause?: string

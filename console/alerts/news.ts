@@ -91,6 +91,7 @@ function continued(episode: Episode, trouble: Trouble, moment: Moment): Episode 
   })
   const isNew = (finding: Finding): boolean => !episode.criticals.includes(nameOf(finding))
   if (trouble.isPresent && critical.some(isNew)) return next('worse')
+  if (hasNewFix(episode, trouble)) return next('worse', episode.severity)
   const hasNews = hasGrown(episode, trouble) || hasFurtherFinding(episode, trouble, moment)
   if (hasNews && moment.wallMs - episode.toldMs >= GROWN_MS) return next('worse', episode.severity)
   const lasts = trouble.clearSinceMs === null && critical.length > 0
@@ -112,6 +113,14 @@ function withNewChannels(episode: Episode, trouble: Trouble, moment: Moment): Ep
     turn,
     sent: Object.fromEntries(all.map(([name, taken]) => [name, taken === episode.turn ? turn : taken])),
   }
+}
+
+/** Whether the cause was found, and the last message lacks its fix. */
+function hasNewFix({ finding: before }: Episode, { isPresent, findings }: Trouble): boolean {
+  const { causeKind, command } = clipped(findings[0]!)
+  return (
+    isPresent && causeKind !== undefined && (causeKind !== before.causeKind || command !== before.command)
+  )
 }
 
 /** Whether the last message lacks a further disk, or a finding of the host checks. These come minutes later, and may have the cause. */

@@ -1,6 +1,12 @@
 /** Reads what the timer of this host has found, shares it with the other consoles, and reports the findings of all hosts. */
 import type { Finding } from '../../diagnosis/finding.ts'
-import { isHostFinding, OUTAGE_CAUSES, SYSTEM_DISK, type HostReport } from '../../diagnosis/host-report.ts'
+import {
+  isHostFinding,
+  OUTAGE_CAUSES,
+  serviceOf,
+  SYSTEM_DISK,
+  type HostReport,
+} from '../../diagnosis/host-report.ts'
 import { KNOWN_PROBLEMS, type Problem, type ProblemKind } from '../../diagnosis/known-problems.ts'
 import { sshTo } from '../../diagnosis/places.ts'
 import { softwareProblems } from '../../diagnosis/software-problems.ts'
@@ -61,6 +67,17 @@ export class HostWatch implements Check {
       ...ofHosts,
       ...softwareProblems(software, scene.nowMs).map((one) => ({ ...one, severity: 'warning' as const })),
     ]
+  }
+
+  /** Gives the symptom of an outage the cause and the fix that its host has found. It keeps its kind, and so its alert. */
+  withCause(problem: Problem, { nodes }: Scene): Problem {
+    const service = serviceOf(problem)
+    if (service === undefined || problem.severity === 'notice') return problem
+    const [known] = nodes
+      .filter(({ id }) => id === (problem.node?.id ?? id))
+      .map((node) => this.#stateOf(node)?.report)
+      .flatMap((report) => (report?.isChanging ? [] : (report?.causes?.[service] ?? [])))
+    return known === undefined ? problem : { ...problem, ...known, isSymptom: false }
   }
 
   canSee(finding: Finding, { nodes }: Scene): boolean | undefined {

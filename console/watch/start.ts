@@ -60,6 +60,7 @@ export function startWatch(
   const connect = settings.connect && new ConnectWatch(context, settings.connect, neighbours)
   const mirror = settings.mirror && new MirrorWatch(settings.mirror.statusUrl, place, neighbours)
   const bucket = new BucketWatch(settings.nodes, sources)
+  const hosts = own && sources.hostReport && new HostWatch(context, sources, neighbours)
   const list: readonly (Check | undefined)[] = [
     { name: 'the nodes', problems: clusterProblems, looks: own ? looksAt(own, context, picture) : [] },
     new PartitionWatch(memory),
@@ -70,7 +71,7 @@ export function startWatch(
     mirror,
     { name: 'the clocks', problems: () => clockProblems(reports.clocks()) },
     certificates,
-    own && sources.hostReport && new HostWatch(context, sources, neighbours),
+    hosts,
     clients,
   ]
   const checks = new Checks(
@@ -89,7 +90,8 @@ export function startWatch(
     try {
       const nodes = reports.nodesOf(picture.current)
       scene = { place, picture: picture.current, nodes, self: settings.self?.id, nowMs: clock.now() }
-      const findings = findingsOf(checks.problems(scene), place)
+      const problems = checks.problems(scene).map((problem) => hosts?.withCause(problem, scene) ?? problem)
+      const findings = findingsOf(problems, place)
       if (isServing(scene.picture, findings)) own?.endBoot()
       broken = undefined
       return withEvidence(findings, clients?.errorLines?.(scene) ?? [], own?.latestChange)

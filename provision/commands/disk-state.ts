@@ -64,7 +64,7 @@ export function parseDisk(stdout: string): DiskState {
 }
 
 /** After an error, ext4 has one of these options, depending on the kernel and on the error. */
-const STOPPED_WRITING = ['ro', 'emergency_ro', 'shutdown']
+export const STOPPED_WRITING = ['ro', 'emergency_ro', 'shutdown']
 
 function flawOf(options: readonly string[] | undefined, isReadable: boolean): DiskState['flaw'] {
   if (options === undefined) return 'not mounted'

@@ -19,7 +19,7 @@ export interface FoundEtcds {
 export function lookAtEtcds(home: string, data: string): Command {
   return asRoot(
     script(
-      `LC_ALL=C grep -aoE 'clusterVersion[0-9]+\\.[0-9]+\\.[0-9]+' "$2/member/snap/db" 2> /dev/null | sort -Vu | sed -n '$s/clusterVersion/data /p'
+      `LC_ALL=C grep -D skip -aoE 'clusterVersion[0-9]+\\.[0-9]+\\.[0-9]+' "$2/member/snap/db" 2> /dev/null | sort -Vu | sed -n '$s/clusterVersion/data /p'
 for release in "$(readlink -f "$1/current" || echo "$1/current")" "$1"/releases/*; do
   if [ -x "$release/bin/etcd" ]; then echo "$(basename "$release") $("$release/bin/etcd" --version | sed -n 's/^etcd Version: //p')"; fi
 done`,

@@ -98,9 +98,9 @@ export function putAppendedFile(path: string, { owner, mode }: Access): Command 
   )
 }
 
-/** Prints the first MiB of a file. Settings are never longer. It follows no link and waits for no pipe. */
+/** Prints the first MiB of the file $1. Settings are never longer. It follows no link and waits for no pipe. */
+export const READ_FILE = 'dd if="$1" iflag=nofollow,nonblock,fullblock bs=1M count=1 status=none'
+
 export function readFile(path: string): Command {
-  return asRoot(
-    script(`${REFUSE_LINK}; dd if="$1" iflag=nofollow,nonblock,fullblock bs=1M count=1 status=none`, path),
-  )
+  return asRoot(script(`${REFUSE_LINK}; ${READ_FILE}`, path))
 }

@@ -1,4 +1,5 @@
 /** Looks at systemd units of a host, verifies, enables, starts and stops them. */
+import { READ_FILE } from './files.ts'
 import { asRoot, command, script, type Command } from './shell.ts'
 
 export const UNIT_FOLDER = '/etc/systemd/system'
@@ -46,10 +47,11 @@ export function lookAtUnit(unit: string): Command {
       `TZ=UTC systemctl show --property=${PROPERTIES} "$1"
 started="/run/brokerkit-\${1%.service}/started-with"
 # A service that ends takes them away, at any moment.
-sed 's/^/StartedWith=/' "$started" 2>/dev/null || true
+lines() { ${READ_FILE} 2>/dev/null | awk -v key="$2" '{ print key "=" $0 }'; }
+lines "$started" StartedWith
 if ns=$(date -r "$started" +%s%N 2>/dev/null); then echo "Prepared=$((ns / 1000000))"; fi
 for settings in "/run/brokerkit-\${1%.service}/server.properties" "/run/brokerkit-\${1%.service}/quorum.json"; do
-  sed 's/^/StartedSettings=/' "$settings" 2>/dev/null || true
+  lines "$settings" StartedSettings
 done
 date +Seen=%s
 pid=$(systemctl show --property=MainPID --value "$1")

@@ -2,6 +2,7 @@
  * Reads what `status` reports about a host besides its units: the release in use, how full the disks of logs and
  * quorum are, and whether the services can use their files.
  */
+import { STOPPED_WRITING } from './disk-state.ts'
 import { asRoot, script, type Command } from './shell.ts'
 
 export interface Vitals {
@@ -121,7 +122,7 @@ export function askAccess(
     script(
       `user=$1; data=$2; config=$3; shift 3
 for folder in "$data"*; do
-  findmnt --noheadings --raw --output TARGET,OPTIONS --target "$folder" | tail -n 1 | sed -n 's/^\\([^ ]*\\) ro\\(,.*\\)\\?$/read-only \\1/p'
+  findmnt --noheadings --raw --output TARGET,OPTIONS --target "$folder" | tail -n 1 | sed -nE 's/^([^ ]*) (.*,)?(${STOPPED_WRITING.join('|')})(,.*)?$/read-only \\1/p'
 done
 for file; do
   shift

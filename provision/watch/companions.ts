@@ -10,7 +10,8 @@ import { lookAtCertificates, parseCertificates } from '../commands/certificates.
 import { readFile } from '../commands/files.ts'
 import { unitState } from '../steps/unit-states.ts'
 import { namesOf } from '../../diagnosis/words.ts'
-import type { ClusterFacts } from './facts.ts'
+import { serviceOf } from '../../diagnosis/host-report.ts'
+import type { ClusterFacts, NodeFacts } from './facts.ts'
 import { cure } from '../../diagnosis/steps.ts'
 import { askLastWords } from '../commands/last-words.ts'
 import { parseLastWords, type LogLine } from '../commands/log-line.ts'
@@ -130,20 +131,18 @@ export function companionProblems({ nodes, nowMs }: ClusterFacts): Problem[] {
 
 /** Names the cause for a companion whose last line says that its port is taken. A restart would not help. */
 export function withTakenPort(problem: Problem, { nodes }: ClusterFacts): Problem {
-  const name = new Map([
-    ['worker-down', 'connect'],
-    ['console-down', 'console'],
-    ['service-down', problem.about],
-  ]).get(problem.kind)
   const node = nodes.find(({ id }) => id === problem.node?.id)
-  const { lastWords = [] } = node?.host?.companions?.find((one) => one.name === name) ?? {}
+  return { ...problem, ...(node && takenPortOf(node, serviceOf(problem))) }
+}
+
+export function takenPortOf(node: NodeFacts, name: string | undefined): Partial<Problem> | undefined {
+  const { lastWords = [] } = node.host?.companions?.find((one) => one.name === name) ?? {}
   const line = lastWords.findLast(({ isLast, text }) => isLast && PORT_TAKEN.test(text))
   const port = /:(\d+)(?:[:.] |$)/.exec(line?.text ?? '')?.[1]
-  if (port === undefined) return problem
+  if (port === undefined) return undefined
   return {
-    ...problem,
     cause: `its last start failed, because another program listened on port ${port}.`,
-    ...cure`to see which: [[${node!.ssh} -- sudo ss -ltnp sport = :${port}]]. Stop that program, or choose another port in cluster.yaml; then: [[npm run provision -- apply]]`,
+    ...cure`to see which: [[${node.ssh} -- sudo ss -ltnp sport = :${port}]]. Stop that program, or choose another port in cluster.yaml; then: [[npm run provision -- apply]]`,
   }
 }
 

@@ -1,5 +1,5 @@
 /** Finds files that the services cannot use. These are measured, so they show before a restart fails because of them. */
-import { BROKER_UNIT } from '../commands/host-layout.ts'
+import { BROKER_UNIT, LOG_FOLDER } from '../commands/host-layout.ts'
 import { quote } from '../commands/shell.ts'
 import type { SeenNode } from './facts.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
@@ -19,9 +19,16 @@ export function fileProblems(node: SeenNode): Problem[] {
       node,
       about: mount,
       text: `${mount} on node ${id} is mounted read-only`,
-      ...run(
-        `${ssh} -- ${quote(`sudo mount -o remount,rw ${quote(mount)} && sudo systemctl reset-failed ${BROKER_UNIT} && sudo systemctl restart ${BROKER_UNIT}`)}`,
-      ),
+      ...run(`${ssh} -- ${quote(remounting(mount))} && npm run provision -- start --node ${id}`),
     })),
   ]
+}
+
+/** After an error, the kernel refuses a remount. Then the file system needs a check, whose exit code 1 means that it was repaired. */
+function remounting(mount: string): string {
+  const folder = quote(mount)
+  const afterError = mount.startsWith(LOG_FOLDER)
+    ? `sudo umount ${folder} && { sudo fsck -p ${folder} || [ $? = 1 ]; } && sudo mount ${folder}`
+    : 'echo Reboot this machine, which checks its file systems.; false'
+  return `sudo systemctl stop ${BROKER_UNIT}; sudo mount -o remount,rw ${folder} || { ${afterError}; }`
 }

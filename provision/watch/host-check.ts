@@ -9,6 +9,7 @@ import type { Host } from '../ssh/host.ts'
 import { diagnose } from './diagnosis.ts'
 import { isSeen, softwareOf, type ClusterFacts, type SeenNode } from './facts.ts'
 import { gatherHost } from './gather-host.ts'
+import { outageCauses } from './outage-causes.ts'
 import { scrub, secretsIn } from './scrub.ts'
 import { hasEnded } from './service-problems.ts'
 import { hasRecentBackup } from './backup-problems.ts'
@@ -54,6 +55,7 @@ export function hostReportOf(facts: ClusterFacts, secrets: readonly string[]): H
     software: softwareOf(node.host),
     hasEnded: hasEnded(node, BROKER_UNIT) || hasEnded(node, QUORUM_UNIT),
     hasRecentBackup: hasRecentBackup(node),
+    causes: outageCauses(node, facts),
     findings: [...diagnose(facts), ...(facts.view === undefined ? withoutView(node) : [])]
       .filter((finding) => isHostFinding(finding) || finding.kind === 'check-failed')
       .filter(({ severity }) => severity !== 'notice')

@@ -67,8 +67,13 @@ export function serviceProblems(node: SeenNode, facts: ClusterFacts): Problem[] 
       ...(endedProblem(node, unit, facts) ?? restartedProblem(node, unit)),
       ...(enabled ? [] : [{ kind: 'unit-disabled', node, text } as const]),
       ...saidProblems(node, unit, facts),
-    ].map((problem) => (problem.kind === 'disk-failing' ? { ...problem, ...failingDisk(node) } : problem))
+    ]
   })
+}
+
+/** In a service's output, that kind stands for an error of the kernel. */
+function ofKind(kind: ProblemKind, node: SeenNode): Omit<Problem, 'text'> {
+  return { kind, node, ...(kind === 'disk-failing' && failingDisk(node)) }
 }
 
 /** Also true for a service that systemd restarts again and again, even while one of these attempts runs. */
@@ -82,7 +87,7 @@ export function hasEnded({ host }: SeenNode, unit: Unit): boolean {
 }
 
 /** Returns undefined if the service runs. */
-function endedProblem(node: SeenNode, unit: Unit, facts: ClusterFacts): Problem[] | undefined {
+export function endedProblem(node: SeenNode, unit: Unit, facts: ClusterFacts): Problem[] | undefined {
   const { id, host } = node
   const { active, result, isRefused, dropIns } = host.units[unit]
   if (!hasEnded(node, unit)) return undefined
@@ -115,7 +120,7 @@ function endedProblem(node: SeenNode, unit: Unit, facts: ClusterFacts): Problem[
     const advice = cure`correct it in cluster.yaml and, because some hosts cannot be reached, also in ${file} on node ${id}; then: [[npm run provision -- start --node ${id}]]`
     return [{ kind: known, node, severity, text, ...advice }]
   }
-  if (known !== undefined) return [{ kind: known, node, severity, text }]
+  if (known !== undefined) return [{ ...ofKind(known, node), severity, text }]
   const { altered = [] } = host
   if (altered.length > 0) {
     const cause = `files of the release are changed or missing on the host: ${altered.join(', ')}`
@@ -173,7 +178,10 @@ function saidProblems(node: SeenNode, unit: Unit, { nowMs, view }: ClusterFacts)
     if (kind === undefined || MEASURED.has(kind) || (kind === 'quorum-mixed' && isWhole)) return []
     if (!present.has(line) && !EVENTS.has(kind) && !COMING_BACK.has(kind)) return []
     if (hostMs - timeMs! > (EVENTS.has(kind) ? EVENT_MS : SAID_MS)) return []
-    const problem = { kind, node, text: `${unit} on node ${node.id} says: ${shortened(messageOf(text))}` }
+    const problem = {
+      ...ofKind(kind, node),
+      text: `${unit} on node ${node.id} says: ${shortened(messageOf(text))}`,
+    }
     if (!text.includes('goes on without this metrics listener')) return [problem]
     return [
       {

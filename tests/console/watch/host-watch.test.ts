@@ -109,6 +109,72 @@ test('the cause of an outage joins its alert, and ends with it', async () => {
   expect(await after(scene)).toEqual([])
 })
 
+describe('the fix in the alert of an outage', () => {
+  const FAILED = unit({ active: 'failed', sub: 'failed', result: 'exit-code' })
+  const said = <T extends string>(name: T, text: string) => [
+    { unit: name, text, timeMs: undefined, isLast: true },
+  ]
+  const brokerSaid = (text: string, more: Partial<HostFacts> = {}): HostFacts =>
+    host(
+      { lastWords: said('broker.service', `broker cannot start: ${text}`), ...more },
+      { 'broker.service': FAILED },
+    )
+
+  function brokerEnds(scene: Scene): void {
+    scene.tell(2, { units: { broker: { state: 'failed', restarts: 0 }, quorum: RUNNING } })
+    scene.setBroker(2, false, REFUSED)
+  }
+
+  test.each([
+    ['node-gone/2', 'recover-meta --node 2', brokerEnds, brokerSaid('run recover-meta --node 2')],
+    [
+      'node-gone/2',
+      'fsck -p /home/kafka/logs',
+      brokerEnds,
+      brokerSaid('EROFS', { access: { unreadable: [], readOnly: ['/home/kafka/logs'] } }),
+    ],
+    ['node-gone/2', 'If the disk is dead', brokerEnds, brokerSaid('EIO: i/o error')],
+    [
+      'service-down/2',
+      'sport = :8081',
+      (scene: Scene) => scene.tell(2, { services: [{ name: 'schemas', isReady: false }] }),
+      host({
+        companions: [
+          { name: 'schemas', isReady: false, lastWords: said('schemas', 'EADDRINUSE 10.0.1.12:8081') },
+        ],
+      }),
+    ],
+  ])('%s is sent once more, with %s', async (key, fix, fault, found) => {
+    const [scene, consoles] = [await checked(), await AlertingConsoles.started(1)]
+    const pass = async (): Promise<void> => {
+      await after(scene)
+      consoles.findings = scene.watch.current
+      await consoles.pass(70)
+    }
+    fault(scene)
+    await pass()
+    check(scene, 2, found)
+    await pass()
+    expect(consoles.told().slice(0, 2)).toEqual([`begun ${key}`, `worse ${key}`])
+    const { cause, command } = scene.finding(key.split('/')[0]!)
+    expect(cause).not.toMatch(/^not known/)
+    expect(command).toContain(fix)
+  })
+
+  test('is not that of another service or node', async () => {
+    const scene = await checked()
+    brokerEnds(scene)
+    check(
+      scene,
+      2,
+      host({ lastWords: said('quorum.service', 'address already in use') }, { 'quorum.service': FAILED }),
+    )
+    check(scene, 3, brokerSaid('run recover-meta --node 3'))
+    await after(scene)
+    expect(scene.finding('node-gone').causeKind).toBeUndefined()
+  })
+})
+
 test.each([false, true])('missed backups are over only with a recent one: %s', async (hasRecentBackup) => {
   const scene = await checked()
   check(scene, 2, host(), { hasRecentBackup })
