@@ -1,4 +1,4 @@
-/** Repairs meta.properties of a log directory, and keeps the original file beside it. */
+/** Repairs meta.properties of a log directory, or sets the directory's contents aside. Neither deletes anything. */
 import { asUser, script, type Command } from './shell.ts'
 
 /**
@@ -26,4 +26,42 @@ sync "$1"; echo "$backup"`,
       timestamp,
     ),
   )
+}
+
+/**
+ * Moves the contents of these directories into a folder at the top of their log directory, which may be a mount point. Prints that folder
+ * for each. Extra brokers' folders stay unless they are named. meta.properties moves last, so the broker refuses a half-moved directory.
+ */
+export function setAsideDirectories(directories: readonly string[], timestamp: string): Command {
+  return script(
+    `name="set-aside.$1"; shift
+for directory; do
+  case \${directory##*/} in
+    broker.[0-9]*) aside="\${directory%/*}/$name"; mkdir -p "$aside"; mv "$directory" "$aside/" ;;
+    *)
+      aside="$directory/$name"; mkdir -p "$aside"
+      for entry in "$directory"/* "$directory"/.[!.]* "$directory"/..?*; do
+        case \${entry##*/} in
+          set-aside.*Z | meta.properties | lost+found) continue ;;
+          broker.*[!0-9]*) ;;
+          broker.*) continue ;;
+        esac
+        if [ -e "$entry" ] || [ -L "$entry" ]; then mv "$entry" "$aside/"; fi
+      done
+      sync "$directory" "$aside"
+      if [ -e "$directory/meta.properties" ]; then mv "$directory/meta.properties" "$aside/"; fi ;;
+  esac
+  sync "$aside" "$aside/.."; echo "$aside"
+done`,
+    timestamp,
+    ...directories,
+  )
+}
+
+export function foldersIn(stdout: string): string[] {
+  return [...new Set(stdout.trim().split('\n'))]
+}
+
+export function timestampOf(ms: number): string {
+  return new Date(ms).toISOString().replaceAll(/[:.]/g, '-')
 }

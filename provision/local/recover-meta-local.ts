@@ -14,10 +14,11 @@ import { replaceFile } from '../../common/runtime/replace-file.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { NODE_ARGUMENTS } from '../../common/runtime/node-arguments.ts'
 import { META_PROPERTIES } from '../../broker/storage/directories/meta-properties.ts'
+import { foldersIn, setAsideDirectories, timestampOf } from '../commands/meta-properties.ts'
 import type { LogDirectories } from '../on-host/log-directories.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { evidenceOf } from '../recovery/meta-evidence.ts'
-import { judge, refusal } from '../recovery/meta-verdict.ts'
+import { decideOn, judge, refusal } from '../recovery/meta-verdict.ts'
 import type { Verdict } from '../recovery/meta-verdict.ts'
 import { runningBroker } from './broker-process.ts'
 import { brokersOfNodes } from './broker-settings.ts'
@@ -37,7 +38,7 @@ const POLL_MS = 500
 export interface RecoverMetaLocalResult {
   readonly node: number
   readonly verdict: Verdict
-  /** The paths of the old meta.properties files. */
+  /** The paths of the old meta.properties files, or of the folders with what was set aside. */
   readonly backups: readonly string[]
   readonly bootstrap: readonly string[]
 }
@@ -46,6 +47,7 @@ export interface RecoverMetaLocalResult {
 export async function recoverMetaLocal(
   options: ProvisionLocalOptions,
   id: number,
+  setAside = false,
 ): Promise<RecoverMetaLocalResult> {
   const repaired = await withFolderLock(options.folder, async () => {
     const { cluster, broker } = await findBroker(options.folder, id)
@@ -56,11 +58,22 @@ export async function recoverMetaLocal(
     if (running !== undefined && (extras.length === 0 || judge(evidence).action === 'none'))
       throw runs(id, running)
     const verdict = await options.progress.step('compare', (result) => {
-      const found = judge(evidence)
+      const found = decideOn(evidence, setAside)
       result(found.because)
       return Promise.resolve(found)
     })
     if (verdict.action === 'refuse') throw new ProvisionError(refusal(id, verdict))
+    if (verdict.action === 'set aside') {
+      if (running !== undefined)
+        throw new ProvisionError(
+          `broker ${id} is running. Nothing was changed. Stop the cluster first: npm run provision -- stop`,
+        )
+      const [program, ...words] = setAsideDirectories(
+        verdict.directories,
+        timestampOf(systemClock.now()),
+      ).argv
+      return { verdict, backups: foldersIn((await promisify(execFile)(program!, words)).stdout) }
+    }
     const directories = verdict.action === 'repair' ? verdict.directories : []
     const backups = await Promise.all(directories.map(repair))
     for (const backup of backups)
@@ -129,7 +142,7 @@ async function readLogDirectories(cluster: LocalCluster, broker: LocalBroker): P
 /** Repairs the file as on hosts (commands/meta-properties.ts). Returns the path of the old file. */
 async function repair(directory: string): Promise<string> {
   const file = path.join(directory, META_PROPERTIES)
-  const backup = `${file}.${new Date(systemClock.now()).toISOString().replaceAll(/[:.]/g, '-')}.bak`
+  const backup = `${file}.${timestampOf(systemClock.now())}.bak`
   const text = await readFile(file, 'utf8')
   if (!/^[ \t]*version[ \t]*[=:][ \t]*[01][ \t]*$/m.test(text)) {
     await rename(file, backup)

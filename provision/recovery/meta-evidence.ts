@@ -1,4 +1,6 @@
 /** Reads from the hosts what `judge` needs for its decision. Changes nothing. */
+import { isBrokerOf } from '../../broker/config/node-brokers.ts'
+import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import { runProgram } from '../commands/on-host.ts'
@@ -39,7 +41,21 @@ export function evidenceOf(
         : { clusterId: image.clusterId, topicIds: new Set(image.topicNames.keys()) },
     directories: own.directories.map((directory) => directoryEvidence(directory)),
     peers,
+    ...(image && { onlyHere: onlyOn(node, image) }),
   }
+}
+
+function onlyOn(node: number, { topics, brokers }: MetadataImage): string[] {
+  const isHere = (broker: number): boolean => isBrokerOf(node, broker)
+  return [...topics.values()]
+    .flatMap(({ name, partitions }) =>
+      partitions
+        .filter(
+          ({ replicas, isr }) => replicas.some(isHere) && isr.every((id) => isHere(id) || !brokers.has(id)),
+        )
+        .map(({ index }) => `${name}-${index}`),
+    )
+    .filter((name) => !isCanaryFolder(name))
 }
 
 export function directoryEvidence(directory: LogDirectories['directories'][number]): DirectoryEvidence {

@@ -36,6 +36,8 @@ export interface Evidence {
   readonly quorum:
     | { readonly clusterId: string | undefined; readonly topicIds: ReadonlySet<string> }
     | undefined
+  /** The node's partitions that no other node has in sync. */
+  readonly onlyHere?: readonly string[]
   readonly directories: readonly DirectoryEvidence[]
   /**
    * What the log directories of each other node say, as far as it could be read: their cluster.id (undefined if they have none)
@@ -63,12 +65,56 @@ export type Verdict =
       readonly directories: readonly string[]
       readonly because: string
     }
+  /** These directories have the records of another node or cluster. The broker starts without them, and copies its partitions. */
+  | {
+      readonly action: 'set aside'
+      readonly wrong: WrongSide
+      readonly directories: readonly string[]
+      readonly because: string
+    }
   | {
       readonly action: 'refuse'
       readonly wrong: WrongSide
       readonly because: string
       readonly advice: string
     }
+
+const MAX_NAMED = 5
+
+/**
+ * Turns the refusal of foreign records into their move to a folder on the same disk. That needs `isAsked`, unless they are a copy of
+ * another node's disk, and the other nodes have all partitions of this one.
+ */
+export function decideOn(evidence: Evidence, isAsked: boolean): Verdict {
+  const verdict = judge(evidence)
+  const { node, configuredNodeId = node, onlyHere = [] } = evidence
+  if (verdict.action !== 'refuse' || !['node.id', 'data'].includes(verdict.wrong)) return verdict
+  if (configuredNodeId !== node || evidence.directories.some(({ isKafkas }) => isKafkas)) return verdict
+  const foreign = evidence.directories.filter((directory) => isForeign(directory, evidence))
+  if (foreign.length === 0 || quorumIsReplaced(evidence, []) !== undefined) return verdict
+  const { wrong, because } = verdict
+  if (isAsked || (onlyHere.length === 0 && foreign.every((directory) => originalOf(directory, evidence))))
+    return { action: 'set aside', wrong, because, directories: foreign.map(({ path }) => path) }
+  const more = onlyHere.length > MAX_NAMED ? ` and ${onlyHere.length - MAX_NAMED} more` : ''
+  const loss = `No other node has ${onlyHere.slice(0, MAX_NAMED).join(', ')}${more} in sync, so these partitions would stay offline.`
+  const advice = [
+    verdict.advice,
+    `Or move these records into a folder on the same disk, and let the broker copy its partitions from the others: npm run provision -- recover-meta --node ${node} --set-aside`,
+    ...(onlyHere.length === 0 ? [] : [loss]),
+  ]
+  return { ...verdict, advice: advice.join('\n') }
+}
+
+function isForeign(directory: DirectoryEvidence, evidence: Evidence): boolean {
+  const { node, quorum } = evidence
+  const { broker = node, nodeId = broker, clusterId } = directory
+  if (!isBrokerOf(node, broker) || !isBrokerOf(node, nodeId)) return true
+  return clusterId !== quorum!.clusterId && dataAreStrange(evidence, [directory]) !== undefined
+}
+
+function originalOf({ directoryId = '' }: DirectoryEvidence, { peers }: Evidence): number | undefined {
+  return peers.find(({ directoryIds }) => directoryIds?.includes(directoryId))?.node
+}
 
 export function judge(evidence: Evidence): Verdict {
   const kafkas = evidence.directories.find(({ isKafkas }) => isKafkas)
@@ -104,7 +150,8 @@ function judgeQuorum({ quorum }: Evidence): Verdict | undefined {
   }
 }
 
-function judgeNodeId({ node, configuredNodeId, directories, peers }: Evidence): Verdict | undefined {
+function judgeNodeId(evidence: Evidence): Verdict | undefined {
+  const { node, configuredNodeId, directories } = evidence
   if (configuredNodeId !== undefined && configuredNodeId !== node) {
     return {
       action: 'refuse',
@@ -117,17 +164,15 @@ function judgeNodeId({ node, configuredNodeId, directories, peers }: Evidence): 
     ({ broker = node, nodeId = broker }) => nodeId !== broker || !isBrokerOf(node, broker),
   )
   if (other === undefined) return undefined
-  const original = peers.find(({ directoryIds }) => directoryIds?.includes(other.directoryId ?? '') === true)
+  const original = originalOf(other, evidence)
   if (original !== undefined) {
     return {
       action: 'refuse',
       wrong: 'node.id',
       because:
-        `${other.path} is a copy of a disk of node ${original.node}, which has the original (directory.id=${other.directoryId}): ` +
+        `${other.path} is a copy of a disk of node ${original}, which has the original (directory.id=${other.directoryId}): ` +
         `this host was cloned from that one`,
-      advice:
-        `Move ${other.path} away (mv ${other.path} ${other.path}.clone), then run npm run provision. The broker ` +
-        `of node ${node} then starts with an empty folder and copies its partitions from the others.`,
+      advice: `Give node ${node} its own disk back. If only the file was copied, rename ${other.path}/meta.properties: the broker writes a new one. Then run this again.`,
     }
   }
   if (other.broker !== undefined || isBrokerOf(node, other.nodeId!)) return wrongFolder(node, other)
@@ -146,7 +191,7 @@ function wrongFolder(node: number, { path, broker = node, nodeId = broker }: Dir
     return {
       ...refused,
       because: `${path} belongs to broker ${nodeId}: these are the records of another node`,
-      advice: `Move ${path} to the node of broker ${nodeId}, or out of the log directory if that node does not need it.`,
+      advice: `Move ${path} to the node of broker ${nodeId}.`,
     }
   }
   return {
@@ -201,30 +246,20 @@ function quorumIsReplaced(
 }
 
 /** Refuses if there are records and nothing shows that they belong to the quorum's cluster. */
-function dataAreStrange(
-  { quorum, directories }: Evidence,
-  strange: readonly DirectoryEvidence[],
-): Verdict | undefined {
+function dataAreStrange({ quorum }: Evidence, strange: readonly DirectoryEvidence[]): Verdict | undefined {
   for (const { path, clusterId, topicIds } of strange) {
     if (topicIds.length === 0 || knownIds(topicIds, quorum!.topicIds) > 0) continue
     const owner =
       clusterId === undefined
         ? 'an unknown cluster (meta.properties is missing, or does not name it)'
         : `the cluster ${clusterId}`
-    const ours = directories
-      .filter((other) => other.path.startsWith(`${path}/`) && knownIds(other.topicIds, quorum!.topicIds) > 0)
-      .map((other) => other.path)
-    const kept =
-      ours.length === 0 ? '' : ` Keep ${ours.join(', ')} in place: the records there belong to this cluster.`
     return {
       action: 'refuse',
       wrong: 'data',
       because:
         `${path} has records of ${topicIds.length} partitions, but the quorum (${quorum!.clusterId}) knows the topic id of ` +
         `none of them: they belong to ${owner}`,
-      advice:
-        'If you need these records, connect this node to the quorum of their cluster. If not, move ' +
-        `${path} away and start the broker with an empty folder: it copies its partitions from the others.${kept}`,
+      advice: 'Give this node its own disk back, or connect it to the quorum of that cluster.',
     }
   }
   return undefined

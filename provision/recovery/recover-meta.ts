@@ -1,13 +1,19 @@
 /**
  * `recover-meta --node N` repairs a node that does not start because the meta.properties of one of its brokers names another
- * cluster than the quorum. It first compares the two, and changes the file only if the file is wrong. It never deletes anything, and checks the
+ * cluster than the quorum. It first compares the two, and repairs a wrong file or sets foreign records aside. It never deletes anything, and checks the
  * result. The runbook is docs/runbooks/meta-properties.md.
  */
 import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { audited } from '../hosts/audit.ts'
 import { brokerProblems, viewCluster } from '../cluster/cluster-view.ts'
-import { repairMetaProperties } from '../commands/meta-properties.ts'
+import { asUser } from '../commands/shell.ts'
+import {
+  foldersIn,
+  repairMetaProperties,
+  setAsideDirectories,
+  timestampOf,
+} from '../commands/meta-properties.ts'
 import { nodesMeant, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import type { LogDirectories } from '../on-host/log-directories.ts'
 import { BROKER_UNIT, USER } from '../commands/host-layout.ts'
@@ -16,45 +22,48 @@ import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { restart } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
-import { isRunning } from '../commands/units.ts'
+import { isRunning, stopUnit } from '../commands/units.ts'
 import { unitState } from '../steps/units.ts'
 import { withHosts } from '../apply/with-hosts.ts'
 import { evidenceOf, readLogDirectories } from './meta-evidence.ts'
-import { judge, refusal, type Verdict } from './meta-verdict.ts'
+import { decideOn, refusal, type Evidence, type Verdict } from './meta-verdict.ts'
 import { disksOf } from '../commands/data-disks.ts'
 import { diskState } from '../steps/leaving-disks.ts'
 
 export interface RecoverMetaResult {
   readonly node: number
   readonly verdict: Verdict
-  /** The paths of the old meta.properties files. */
+  /** The paths of the old meta.properties files, or of the folders with what was set aside. */
   readonly backups: readonly string[]
   readonly restarted: boolean
 }
 
 const RECOVERY_TIMEOUT_MS = 120_000
 const POLL_MS = 500
+const MEANT = {
+  repair: 'repair meta.properties',
+  'set aside': 'set foreign records aside',
+  none: `start ${BROKER_UNIT} if it is down`,
+}
 
 /** Throws ProvisionError if nothing may be changed, or if the broker does not come back. */
 export async function recoverMeta(
   target: HostsTarget,
   id: number,
-  options: HostsOptions,
+  options: HostsOptions & { readonly setAside?: boolean },
 ): Promise<RecoverMetaResult> {
   nodesMeant(target, id)
-  const { progress } = options
+  const { progress, setAside = false } = options
   const work = (reached: readonly Node[]): Promise<RecoverMetaResult> => {
     const node = reached.find(({ inventory }) => inventory.id === id)!
     return whileLocked([node], 'recover-meta', async () => {
-      const verdict = await decide(node, reached, target, progress)
+      const verdict = await decide(node, reached, target, progress, setAside)
       const made: string[] = []
-      const meant =
-        verdict.action === 'repair' ? 'repair meta.properties' : `start ${BROKER_UNIT} if it is down`
       return audited(
         [node],
         'recover-meta',
         systemClock,
-        () => [meant],
+        () => [MEANT[verdict.action]],
         () => made,
         () => recover(node, verdict, target, progress, (deed) => made.push(deed)),
       )
@@ -69,10 +78,11 @@ async function decide(
   reached: readonly Node[],
   target: HostsTarget,
   progress: Progress,
+  setAside: boolean,
 ): Promise<Exclude<Verdict, { action: 'refuse' }>> {
   const verdict = await progress.step('compare', async (result) => {
     await refuseUnmounted(node)
-    const found = await compare(node, reached, target)
+    const found = decideOn(await gather(node, reached, target), setAside)
     result(found.because)
     return found
   })
@@ -93,12 +103,15 @@ async function recover(
     if (restarted) tell(`started ${BROKER_UNIT}`)
     return { node: id, verdict, backups: [], restarted }
   }
-  const backups = await progress.step('repair', async (result) => {
-    const made = await repair(node, verdict.directories)
-    result(`the broker writes a new file. The old one: ${made.join(', ')}`)
+  const isRepair = verdict.action === 'repair'
+  const backups = await progress.step(verdict.action, async (result) => {
+    const made = await (isRepair ? repair : moveAside)(node, verdict.directories)
+    result(`${isRepair ? 'the broker writes a new file. The old one:' : 'in'} ${made.join(', ')}`)
     return made
   })
-  tell(`repaired meta.properties; backups: ${backups.join(', ')}`)
+  tell(
+    `${isRepair ? 'repaired meta.properties' : 'set foreign records aside'}; backups: ${backups.join(', ')}`,
+  )
   await restartAndVerify(node, target, progress)
   tell(`restarted ${BROKER_UNIT}`)
   return { node: id, verdict, backups, restarted: true }
@@ -116,7 +129,7 @@ export async function refuseUnmounted(node: Node): Promise<void> {
   }
 }
 
-async function compare(node: Node, reached: readonly Node[], target: HostsTarget): Promise<Verdict> {
+async function gather(node: Node, reached: readonly Node[], target: HostsTarget): Promise<Evidence> {
   const view = await viewCluster(node, target.inventory.nodes)
   const others = new Map<number, LogDirectories>()
   for (const peer of reached.filter((peer) => peer !== node)) {
@@ -124,16 +137,22 @@ async function compare(node: Node, reached: readonly Node[], target: HostsTarget
     const directories = await readLogDirectories(peer).catch(() => undefined)
     if (directories !== undefined) others.set(peer.inventory.id, directories)
   }
-  return judge(evidenceOf(node.inventory.id, await readLogDirectories(node), others, view))
+  return evidenceOf(node.inventory.id, await readLogDirectories(node), others, view)
 }
 
 async function repair({ host }: Node, directories: readonly string[]): Promise<string[]> {
-  const timestamp = new Date(systemClock.now()).toISOString().replaceAll(/[:.]/g, '-')
+  const timestamp = timestampOf(systemClock.now())
   const backups: string[] = []
   for (const directory of directories) {
     backups.push((await host.run(repairMetaProperties(USER, directory, timestamp))).stdout.trim())
   }
   return backups
+}
+
+async function moveAside(node: Node, directories: readonly string[]): Promise<string[]> {
+  await node.host.run(stopUnit(BROKER_UNIT))
+  const moving = asUser(USER, setAsideDirectories(directories, timestampOf(systemClock.now())))
+  return foldersIn((await node.host.run(moving)).stdout)
 }
 
 /** The files are fine. Starts the broker if it is down, and waits for it if it is still starting. */
@@ -174,8 +193,14 @@ async function awaitRecovery(node: Node, { inventory }: HostsTarget): Promise<nu
         .filter(({ replicas, isr }) => replicas.some((broker) => isHere(broker) && !isr.includes(broker)))
         .map(({ index }) => `${name}-${index}`),
     )
-    if (active === 'active' && view.image?.brokers.has(id) === true && behind.length === 0)
-      return [...view.image.brokers.keys()].filter(isHere).toSorted((a, b) => a - b)
+    if (active === 'active' && view.image?.brokers.has(id) === true) {
+      if (behind.length === 0) return [...view.image.brokers.keys()].filter(isHere).toSorted((a, b) => a - b)
+      if (systemClock.monotonicMs() > deadline)
+        throw new ProvisionError(
+          `node ${id} runs again, but ${behind.length} of its partitions are not in sync yet, such as ${behind[0]}. ` +
+            'The broker goes on copying, which needs time and free disk space. To follow it: npm run provision -- status',
+        )
+    }
     if (active === 'failed' || systemClock.monotonicMs() > deadline) {
       const problems = [
         `${BROKER_UNIT} is ${active}`,

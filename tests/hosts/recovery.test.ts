@@ -289,19 +289,13 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     await used.trial.onHost(3, `cp -p /root/server.properties ${PROPERTIES}`)
   })
 
-  slowTest(
-    'recover-meta refuses a cloned disk, and a broker with an empty folder copies its partitions',
-    async () => {
-      const original = await used.trial.onHost(1, `cat ${META}`)
-      await breakMeta(`printf '%s\\n' '${original}' > ${META}`)
-      await expect(recover()).rejects.toThrow(
-        /is a copy of a disk of node 1, .*cloned[\s\S]*mv \/home\/kafka\/logs /,
-      )
-      await used.trial.onHost(3, 'systemctl stop broker; mv /home/kafka/logs /home/kafka/logs.clone')
-      await used.trial.provision()
-      await allIsWell()
-    },
-  )
+  slowTest('recover-meta sets a cloned disk aside, and the broker copies its partitions', async () => {
+    const original = await used.trial.onHost(1, `cat ${META}`)
+    await breakMeta(`printf '%s\\n' '${original}' > ${META}`)
+    const { backups } = await recover()
+    expect(await used.trial.onHost(3, `cat ${backups[0]}/meta.properties`)).toBe(original)
+    await allIsWell()
+  })
 
   if (!isSoak) return
 

@@ -1,4 +1,5 @@
 import {
+  decideOn,
   judge,
   refusal,
   type DirectoryEvidence,
@@ -217,9 +218,30 @@ test('recover-meta repairs only the folders whose meta.properties is wrong', () 
   expect(verdict).toMatchObject({ action: 'repair', directories: ['/b'] })
 })
 
-test('the advice to move a log directory away spares the folders of extra brokers with our records', () => {
-  expect(judge(evidence({ directories: [directory({ topicIds: ['x1'] }), extra()] }))).toMatchObject({
-    advice: expect.stringContaining('Keep /logs/broker.1002 in place'),
+describe('foreign records', () => {
+  const clone = {
+    directories: [directory({ clusterId: OURS, nodeId: 3, directoryId: 'dir-3' })],
+    peers: [{ node: 3, clusterId: OURS, directoryIds: ['dir-3'] }],
+  }
+  const strange = { directories: [directory({ topicIds: ['x1'] }), extra()] }
+
+  test.each<[string, Partial<Evidence>, string[]]>([
+    ['a clone', clone, ['set aside', 'set aside']],
+    ['a clone in the place of a last copy', { ...clone, onlyHere: ['a-0'] }, ['refuse', 'set aside']],
+    ['a swapped disk', { ...clone, peers: [] }, ['refuse', 'set aside']],
+    ["another cluster's disk", strange, ['refuse', 'set aside']],
+    ['a replaced quorum', { ...strange, peers: [{ node: 1, clusterId: OTHER }] }, ['refuse', 'refuse']],
+    ['a wrong node.id in the settings', { ...clone, configuredNodeId: 3 }, ['refuse', 'refuse']],
+    ["Kafka's directory", { directories: [directory({ isKafkas: true, nodeId: 7 })] }, ['refuse', 'refuse']],
+    ['a wrong file', {}, ['repair', 'repair']],
+  ])('%s, without and with --set-aside', (_, parts, actions) => {
+    const verdicts = [false, true].map((isAsked) => decideOn(evidence(parts), isAsked))
+    expect(verdicts.map(({ action }) => action)).toEqual(actions)
+    expect(JSON.stringify(verdicts[0]).includes('--set-aside')).toBe(actions[0] !== actions[1])
+  })
+
+  test('do not include the folders of extra brokers with our records', () => {
+    expect(decideOn(evidence(strange), true)).toMatchObject({ directories: ['/logs'] })
   })
 })
 
