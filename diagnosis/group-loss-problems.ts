@@ -1,7 +1,7 @@
 /** Words for a group that misses records: before retention passes its commit, afterwards, and if it has committed beyond the log. */
 import { describing, MISSED_MS, shownName, spanText, type GroupLimits } from './group-problems.ts'
 import type { Problem } from './known-problems.ts'
-import { cure } from './steps.ts'
+import { cure, say } from './steps.ts'
 import { counted } from './words.ts'
 
 export interface Loss {
@@ -57,6 +57,17 @@ export function missedProblem(
     }),
     ...(limits.nowMs - atMs >= MISSED_MS && { severity: 'notice' }),
     ...cure`[[${describing(id, limits)}]]; then start its consumers or make them faster, and get the missed records from their source or from a backup`,
+  }
+}
+
+export function recreatedProblem(id: string, topic: string, records: number): Problem {
+  return {
+    kind: 'group-missed',
+    ...subject(id, topic, `has missed ${counted(records, 'record')} in ${topic}`),
+    cause: 'the topic was deleted and created again before the group had committed them.',
+    ...say(
+      'get the missed records from their source, or restore the deleted topic from the bucket (docs/runbooks/restore-from-bucket.md)',
+    ),
   }
 }
 

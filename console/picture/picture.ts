@@ -68,6 +68,7 @@ export interface DiskPicture {
 
 export interface TopicPicture {
   readonly name: string
+  readonly id?: string
   readonly isInternal: boolean
   readonly isMirrored?: boolean | undefined
   readonly minInsyncReplicas: number | null

@@ -134,10 +134,11 @@ export class Topics {
         if (pictures.delete(name)) isSame = false
         continue
       }
-      const { isInternal, settings, partitions } = topic
+      const { id, isInternal, settings, partitions } = topic
       const former = this.#pictures.get(name)
       const picture = {
         name,
+        id,
         isInternal,
         minInsyncReplicas: settings?.minInsyncReplicas ?? null,
         cleanup: settings?.cleanup ?? null,

@@ -88,9 +88,9 @@ export class TopicTrack {
     this.waiting = marks
       // After a transaction has ended, the group gets its usual time to go on.
       .filter(({ waiting, heldMs, sinceMs }) => waiting > 0 && (heldMs < sinceMs! || isLong(heldMs)))
-      .map(({ partition, committed, member, waiting: lag, ageMs, sinceMs, rewound }) => {
+      .map(({ partition, committed, member, waiting, deleted, ageMs, sinceMs, rewound }) => {
         const times = { lagSeconds: ageMs / 1_000, stillSinceMs: sinceMs, usualMs: known.usualMs }
-        return { topic: this.name, partition, committed, member, lag, rewound, ...times }
+        return { topic: this.name, partition, committed, member, lag: waiting - deleted, rewound, ...times }
       })
     known.isStill =
       this.waiting.some((one) => isLong(one.stillSinceMs)) || (known.isStill && !this.isReadable)

@@ -18,6 +18,7 @@ import type { GroupPicture, Picture } from '../picture/picture.ts'
 import { Mark, type StoredMark } from './group-mark.ts'
 import { learned, usualMs, type Rhythm } from './group-rhythm.ts'
 import { isOverdue, TopicTrack, type StoredTopic } from './group-topic.ts'
+import type { Unread } from './recreated-topics.ts'
 
 /** After a longer time between two looks, the console may have missed the beginning of a problem. */
 const BLIND_MS = 45_000
@@ -54,6 +55,8 @@ export type StoredTrack = readonly [
 export class Track {
   problems: readonly Problem[] = []
   holds: readonly Hold[] = []
+  /** The records that a stopped or stalled group has not read. A working group may have read more than it has committed. */
+  unread: readonly Unread[] = []
   /** When the number of its problems last grew. */
   troubledMs = 0
   lookedMs: number
@@ -193,6 +196,10 @@ export class Track {
     ]
     if (this.problems.length === 0)
       this.problems = this.#unclear(id, topicsFor('group-still', this.#all), topics, limits.nowMs)
+    this.unread = topicsFor('group-missed').map(({ name: topic, marks, known }) => {
+      const waiting = marks.reduce((sum, mark) => sum + mark.waiting, 0)
+      return { group: id, topic, records: isEmpty || known.isStill ? waiting : 0 }
+    })
     const held = topicsFor('group-still').flatMap((one) => one.held)
     this.holds = held.map(({ topic, partition }) => ({ group: id, topic, partition }))
   }

@@ -15,6 +15,7 @@ import type { Context, Neighbours } from '../parts.ts'
 import type { GroupPicture, Picture } from '../picture/picture.ts'
 import { Track, type Habit, type Limits } from './group-track.ts'
 import { NO_MEMORY, type Memory } from './memory.ts'
+import { RecreatedTopics } from './recreated-topics.ts'
 
 /** Further groups with the same problem share one finding. */
 const MAX_GROUPS = 100
@@ -28,6 +29,7 @@ type Habits = readonly (readonly [id: string, Habit])[]
 export class GroupWatch {
   readonly #context: Pick<Context, 'settings' | 'kafka' | 'clock'>
   readonly #tracks = new Map<string, Track>()
+  readonly #recreated = new RecreatedTopics()
   readonly #heardHabits: () => Habits
   #habits: Habits = []
   #sharedMs = -Infinity
@@ -140,8 +142,10 @@ export class GroupWatch {
       .map((id) => this.#tracks.get(id)!)
       .sort((a, b) => a.troubledMs - b.troubledMs)
     const offsetsPartitions = topics.get(OFFSETS_TOPIC)?.partitions.length ?? 1
-    const problems = tracks
-      .flatMap((track) => track.problems)
+    const unread = tracks.flatMap((track) => track.unread)
+    const problems = this.#recreated
+      .problems(unread, topics, limits.nowMs)
+      .concat(tracks.flatMap((track) => track.problems))
       .filter(({ kind, about }) => !isExcepted(this.#context.settings.alerts, kind, about!))
       .map((one) => withPendingOffsets(one, transactions, offsetsPartitions, limits.nowMs))
     const holds = tracks.flatMap((track) => track.holds)

@@ -45,6 +45,39 @@ test('a group that deletes the records which it has committed misses none', asyn
   expect(foundWith(scene, { committed: 400, startBefore: 400 })).toEqual([])
 })
 
+describe('a stopped group with 94 unread records', () => {
+  async function stopped(offset: Partial<OffsetPicture> = {}): Promise<Scene> {
+    const scene = await settled('other')
+    scene.setPartitions(partition({ start: offset.startBefore ?? 0, end: 104 }), { id: 'old' })
+    scene.setGroups(group('billing', { committed: 10, lag: 94, member: null, ...offset }, { members: [] }))
+    return scene
+  }
+
+  test.each([
+    ['is created again', 'new', 0, ['the group billing has missed 94 records in orders']],
+    ['is restored', 'new', 104, []],
+    ['stays, and the group is deleted', 'old', 104, []],
+  ])('whose topic %s', async (_, id, end, problems) => {
+    const scene = await stopped()
+    scene.setGroups()
+    if (id === 'new') scene.set({ topics: new Map() })
+    await scene.pass(5)
+    expect(scene.found).toEqual([])
+    scene.setPartitions(partition({ end }), { id })
+    await scene.pass(5)
+    expect(scene.watch.current.map(({ problem }) => problem.replaceAll('"', ''))).toEqual(problems)
+    scene.skip(HOUR_MS)
+    await scene.pass(5)
+    expect(scene.found).toEqual([])
+  })
+
+  test('is not also stalled once they are deleted', async () => {
+    const scene = await stopped({ lag: 0, startBefore: 104 })
+    await scene.pass(100)
+    expect(scene.found).toEqual(['group-missed'])
+  })
+})
+
 describe('a group with the topics orders and retry', () => {
   type Offset = Partial<OffsetPicture>
 
