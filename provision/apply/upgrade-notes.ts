@@ -28,7 +28,9 @@ export function upgradeNotesLines({ versionsBefore, version, notes }: UpgradeNot
   return [
     `The nodes have ${versionsBefore.length === 0 ? 'no known version' : `version ${versionsBefore.join(' and ')}`}. This brokerkit is version ${version}.`,
     ...notes.flatMap((one) => ['', `Before you upgrade to ${one.version}:`, ...plainLines(one.text)]),
-    ...(notes.length === 0 ? [] : ['', `${CHANGELOG} also lists new features and fixes.`]),
+    ...(notes.length === 0
+      ? []
+      : ['', `${CHANGELOG} also lists new features and fixes, and what application developers must know.`]),
   ]
 }
 
