@@ -6,7 +6,7 @@ import type { Config } from '../broker/config/config.ts'
 import { LEAD_ABOVE, reserveBytes } from '../broker/storage/directories/disk-reserve.ts'
 import { PROBE_TOPIC_PREFIX } from '../common/canary.ts'
 import type { Forecast } from './disk-forecast.ts'
-import type { NamedNode, Problem } from './known-problems.ts'
+import { MAKE_ROOM, type NamedNode, type Problem } from './known-problems.ts'
 import { sshTo, type Place } from './places.ts'
 import { counted, gib, inLine } from './words.ts'
 import { cure, run, say } from './steps.ts'
@@ -34,8 +34,6 @@ const FULL_PERCENT = 85
 const FORECAST_WARNING_DAYS = 14
 const FORECAST_CRITICAL_DAYS = 2
 const OTHER_FILES = 'other files, not records, fill the disk.'
-const MAKE_ROOM =
-  'delete topics or records (kafka-delete-records), shorten retention.ms (kafka-configs), or enlarge the volume'
 export const WITH_TIERS =
   'check that the bucket works, because tiered records leave the disk only after their upload. Then shorten local.retention.ms ' +
   '(kafka-configs), or make more room. On a tiered topic, do not shorten retention.ms or delete records: that removes its history first'

@@ -194,7 +194,7 @@ function lateProblems(
 function withoutMembers({ id }: GroupFacts, limits: GroupLimits): Cure & { cause: string } {
   return {
     cause: WITHOUT_MEMBERS,
-    ...cure`start its consumers. If nobody needs the group any more, delete it in the web UI. To see its offsets: [[${describing(id, limits)}]]`,
+    ...cure`start its consumers. If nobody needs the group any more, delete it and its offsets in the web UI. To see its offsets: [[${describing(id, limits)}]]`,
   }
 }
 
@@ -206,7 +206,7 @@ function withoutListener(
   const deletion = `kafka-consumer-groups ${toolOptions} --delete-offsets --group ${typedName(id, 'GROUP')} --topic ${topic}`
   return {
     cause: `its members have other topics, but none has ${topic}. That consumer may have stopped, or may have been removed.`,
-    ...cure`read the application's log, and restart that consumer. Only if the group no longer needs ${topic}: [[${deletion}]]`,
+    ...cure`read the application's log, and restart that consumer. Only if the group no longer needs ${topic}, delete its position there: [[${deletion}]]`,
   }
 }
 

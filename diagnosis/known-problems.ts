@@ -50,6 +50,9 @@ const QUORUM_RUNBOOK = 'docs/runbooks/quorum.md'
 const BUCKET_RUNBOOK = 'docs/runbooks/bucket.md'
 const BEHIND =
   'a broker is catching up after its start, the network between the nodes loses packets, or a disk is slow or offline.'
+export const LESS_DATA =
+  'shorten retention.ms (kafka-configs) or delete records (kafka-delete-records), which removes them for all consumers, read or not'
+export const MAKE_ROOM = `enlarge the volume (docs/runbooks/disks.md). Or ${LESS_DATA}`
 const NOT_IN_BUCKET =
   'a restore would lack the newest records. Tiered topics keep them on the disks, which fill.'
 
@@ -142,25 +145,19 @@ const ENTRIES = {
     cause: 'records or other files fill the disk.',
     why: 'records are refused, and the broker cannot save its own files either.',
     cure: (on) =>
-      cure`[[${on} df -h]]; free some space, then on that machine: [[sudo systemctl start quorum broker]]`,
+      cure`[[${on} df -h]]; enlarge the volume or free some space, but remove no files of partitions; then: [[${on} 'sudo systemctl reset-failed quorum broker; sudo systemctl start quorum broker']]`,
   },
   'disk-below-reserve': {
     severity: 'critical',
     cause: 'records or other files fill the disk. The last free space is reserved for the cluster itself.',
     why: 'a partition refuses records while none of its in-sync replicas has space. Deletes still work.',
-    cure: () =>
-      say(
-        'delete topics or records (kafka-delete-records), shorten retention.ms (kafka-configs), or enlarge the volume',
-      ),
+    cure: () => say(MAKE_ROOM),
   },
   'disk-fills': {
     severity: 'warning',
     cause: 'topics are growing, and their retention allows more data than the disk can hold.',
     why: 'when only the reserve is left, other brokers lead its partitions. If none of them has space, records are refused.',
-    cure: () =>
-      say(
-        'shorten retention.ms of the largest topics (kafka-configs --alter --add-config retention.ms=…), or enlarge the volume',
-      ),
+    cure: () => say(MAKE_ROOM),
   },
   'disk-nearly-full': {
     severity: 'warning',
@@ -350,7 +347,10 @@ const ENTRIES = {
     cause:
       'a lot of history since the last compaction, space that only defragmentation frees, or another program that writes to it.',
     why: 'once it reaches its quota, the metadata cannot change.',
-    cure: () => say(`compact and defragment it: see ${QUORUM_RUNBOOK}, "The quorum is full"`),
+    cure: () =>
+      say(
+        `compact and defragment it, which keeps all current metadata: see ${QUORUM_RUNBOOK}, "The quorum is full"`,
+      ),
   },
   'quorum-went-back': {
     severity: 'notice',

@@ -1,6 +1,12 @@
 /** Fits the advice of known-problems.ts to where a cluster runs: on hosts, on this machine, or elsewhere with another Kafka. */
 import type { Finding } from './finding.ts'
-import { KNOWN_PROBLEMS, type NamedNode, type Problem, type ProblemKind } from './known-problems.ts'
+import {
+  LESS_DATA,
+  KNOWN_PROBLEMS,
+  type NamedNode,
+  type Problem,
+  type ProblemKind,
+} from './known-problems.ts'
 import { shellWord } from './words.ts'
 import { cure, type Cure, run, say } from './steps.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
@@ -12,8 +18,6 @@ export type Place =
 
 type Advice = Pick<Finding, 'severity' | 'cause' | 'why'> & Cure
 type Differences = Partial<Record<ProblemKind, Partial<Advice>>>
-
-const LESS_DATA = 'delete topics or records (kafka-delete-records), or shorten retention.ms (kafka-configs)'
 
 export function adviceFor({ kind, node, text }: Problem, place: Place): Advice {
   const { severity, cause, why, cure: usual } = KNOWN_PROBLEMS[kind]

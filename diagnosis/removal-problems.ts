@@ -58,7 +58,7 @@ function incompleteReplicas(reports: readonly Report[]): Problem {
     state === 'copying'
       ? `wait: broker ${broker} is copying them from ${others}. Remove no files there`
       : state === 'no-space'
-        ? `the records are still on ${others}, but the disks are too full to copy them. Enlarge the disks, or delete old records on all replicas: ${RUNBOOK}#no-space-for-the-copy`
+        ? `the records are still on ${others}, but the disks are too full to copy them. Enlarge the disks, or give up old records on all replicas: ${RUNBOOK}#no-space-for-the-copy`
         : brokers.length === 0
           ? 'the bucket may have them, but does not answer: docs/runbooks/bucket.md'
           : `start ${others}, which may still have them. If that is not possible: ${RUNBOOK}#a-replica-does-not-answer`

@@ -1,6 +1,6 @@
 /** The problems that a schema registry reports at /health. */
 import type { Problem } from './known-problems.ts'
-import { run } from './steps.ts'
+import { cure } from './steps.ts'
 
 export interface UnreadableRecord {
   readonly offset: number
@@ -30,6 +30,6 @@ export function schemaProblems(
     kind: 'schemas-unreadable',
     about: String(offset),
     text: `the schema registry cannot use the record at offset ${offset} of _schemas: ${reason}`,
-    ...run(verb(`schemas discard ${offset}`)),
+    ...cure`read it with kafka-console-consumer --topic _schemas --partition 0 --offset ${offset}. If it is a schema, discarding it leaves the records with its id unreadable. Otherwise: [[${verb(`schemas discard ${offset}`)}]]`,
   }))
 }

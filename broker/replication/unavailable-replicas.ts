@@ -117,7 +117,7 @@ export class MissingReplicas {
       logger.warn(
         { count: names.length, first: names.slice(0, 10) },
         'log.dirs do not hold replicas that were in sync: they are copied from their leaders. A partition that nobody ' +
-          'else has in sync stays offline, unless unclean.leader.election.enable=true is set for its topic',
+          'else has in sync stays offline until its folder is back. unclean.leader.election.enable=true for its topic gives up its records',
       )
     }
     return this.#replicas.all

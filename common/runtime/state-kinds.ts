@@ -13,7 +13,7 @@ export const STATE_KINDS = {
     heapShare: 0.12,
     atLimit: 'the broker refuses new groups of the clients that have the most',
     advice:
-      'let consumers use their group ids again. Deleting unused groups (kafka-consumer-groups --delete) makes room at once',
+      'let consumers use their group ids again. Deleting unused groups (kafka-consumer-groups --delete) makes room at once, and removes their offsets',
   },
   producer_ids: {
     title: 'producer ids in its partitions',

@@ -258,8 +258,7 @@ function checkRoom(picture: Picture, node: number, bytes: number, remarks: Remar
   if (disks.length === 0) return null
   const free = sum(disks.map(({ freeBytes }) => freeBytes))
   const facts = `Node ${node} would get ${gib(bytes)} GiB, and has ${gib(free)} GiB free.`
-  if (bytes > free)
-    throw new Refusal('invalid', `${facts} Enlarge its disk, delete topics, or choose other nodes.`)
+  if (bytes > free) throw new Refusal('invalid', `${facts} Enlarge its disk, or choose other nodes.`)
   if (free - bytes < TIGHT_SHARE * sum(disks.map(({ totalBytes }) => totalBytes)))
     remarks.push({ level: 'warning', text: `${facts} A broker whose disk is nearly full refuses records.` })
   return free

@@ -60,7 +60,7 @@ export async function refuseOtherHosts(
     ...(renumbered.length === 0
       ? []
       : [
-          `The id of a node cannot change. Correct the ids and addresses in ${file}. If you do not need the records on a machine, empty ${LOG_FOLDER} there.`,
+          `The id of a node cannot change. Correct the ids and addresses in ${file}. Only if that machine is a clone or has left its cluster: stop its broker, and move the contents of ${LOG_FOLDER} away. The broker then lacks these records.`,
         ]),
     ...(renamed.length === 0 ? [] : ['If you meant another cluster, pass its file: --cluster FILE']),
     ...(forgotten.length === 0

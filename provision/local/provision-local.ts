@@ -142,7 +142,7 @@ function assertPort(cluster: LocalCluster, port: number | undefined): void {
   if (port === undefined || port === first) return
   throw new ProvisionError(
     `the cluster in ${cluster.folder} has its first broker on port ${first}, not ${port}. Leave out --port, ` +
-      'or create another cluster with --folder, or destroy this one first',
+      'or create another cluster with --folder, or destroy this one and its records first',
   )
 }
 

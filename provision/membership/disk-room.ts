@@ -73,7 +73,7 @@ export class DiskRoom {
       [
         'the disks have too little room for the replicas that would move:',
         ...short.map((line) => `  ${line}`),
-        'Enlarge the volumes, delete topics, or shorten their retention.ms. No replica was moved.',
+        'Enlarge the volumes, or shorten retention.ms, which deletes older records for all consumers. No replica was moved.',
       ].join('\n'),
     )
   }

@@ -138,8 +138,8 @@ async function* inPortions(
     while (some.length === 0) {
       if (clock.monotonicMs() > deadline) {
         throw new ProvisionError(
-          `the disks have had no room for ${nameOf(next[0]!)} for ${ROOM_TIMEOUT_MS / 60_000} minutes. Enlarge the volumes, delete ` +
-            'topics, or shorten their retention.ms. Then run the same command again.',
+          `the disks have had no room for ${nameOf(next[0]!)} for ${ROOM_TIMEOUT_MS / 60_000} minutes. Enlarge the volumes, or ` +
+            'shorten retention.ms, which deletes older records for all consumers. Then run the same command again.',
         )
       }
       await clock.sleep(ROOM_POLL_MS)

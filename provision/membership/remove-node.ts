@@ -215,7 +215,7 @@ export function whyItStays(
       if (!one.replicas.some(isThere)) return []
       if (one.isr.length > 0 && one.isr.every((broker) => isThere(broker) && !brokers.has(broker))) {
         const text =
-          `only node ${id} has all of its acknowledged records, and the broker there is down. Start that broker, or delete the topic, ` +
+          `only node ${id} has all of its acknowledged records, and the broker there is down. Start that broker, ` +
           'or give up the records that only this node has: kafka-leader-election --election-type unclean'
         return [{ topic, partition, text }]
       }

@@ -175,7 +175,7 @@ function usable({ host, name, folder, encryption, found }: SeenDevice): string {
         ? 'a LUKS volume that brokerkit did not make'
         : `${fileSystem}, not ${USABLE.join(' or ')}`
     throw new HostError(
-      `${host.name}: ${name} holds ${content}. If nothing on it is needed, ` +
+      `${host.name}: ${name} holds ${content}. Check that dataDevice names the right disk. To erase everything on it, ` +
         `run "wipefs --all ${name}" on the host and provision again.`,
     )
   }

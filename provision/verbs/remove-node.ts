@@ -54,7 +54,7 @@ function whatNext(
     left === undefined
       ? [
           'Its machine could not be reached. If that machine comes back as it is, its broker joins the cluster again. ' +
-            'Delete the machine, or run this on it: sudo systemctl disable --now broker quorum',
+            'To prevent that, run this on it: sudo systemctl disable --now broker quorum',
           LOST_CERTIFICATE,
         ]
       : left.map((line) => `${line}. The cluster no longer needs them.`)

@@ -109,7 +109,7 @@ function textOf(result: BrokersSet, changed: number): string {
     summaryOf(result, changed) + (changed === 0 ? '' : ` Ports for clients: ${ports[0]!.ports.join(', ')}.`),
     ...kept.map(
       ({ node, path }) =>
-        `node ${node} keeps ${path}, because it has logs that were set aside. If you do not need them, delete it.`,
+        `node ${node} keeps ${path}, because it has logs that were set aside. They may hold the last copy of their records: docs/runbooks/removed-files.md#stray-folders`,
     ),
   ].join('\n')
 }

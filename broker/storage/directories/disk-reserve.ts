@@ -165,7 +165,7 @@ export class DiskReserve {
 function describe(directory: string, { usableBytes, totalBytes }: DiskSpace, reserveBytes: number): string {
   return (
     `${directory} has ${formatBytes(usableBytes)} free of ${formatBytes(totalBytes)}, less than the reserve of ` +
-    `${formatBytes(reserveBytes)}: records are refused until there is more. Delete topics or records, shorten their ` +
-    'retention (only local.retention.ms if they are tiered) or enlarge the file system; disk.reserve.percent and disk.reserve.min.bytes set the reserve'
+    `${formatBytes(reserveBytes)}: records are refused until there is more. Enlarge the file system, or shorten the ` +
+    'retention of topics (only local.retention.ms if they are tiered), which deletes their older records; disk.reserve.percent and disk.reserve.min.bytes set the reserve'
   )
 }

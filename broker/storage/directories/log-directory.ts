@@ -171,7 +171,7 @@ export class LogDirectory {
       } else if (disuse === 'stray') {
         this.#logger.warn(
           { directory },
-          'stray partition, set aside at an earlier start: remove it if unneeded',
+          'stray partition, set aside at an earlier start: it may hold the last copy of its records',
         )
       } else if (partition === undefined) {
         this.#logger.warn({ directory }, 'directory is not a partition, left alone')

@@ -382,7 +382,7 @@ function dropLater(bases: readonly number[], options: RecoveryOptions): void {
     const { path, sizeBytes } = segment
     options.logger.warn(
       { file: path, sizeBytes, keptAs: segment.setAside() },
-      'set aside a segment that follows a gap in the log; remove it if no records are missing',
+      'set aside a segment that follows a gap in the log; it may hold the last copy of its records',
     )
   }
 }

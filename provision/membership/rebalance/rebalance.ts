@@ -81,7 +81,7 @@ async function prepare(brokers: Brokers, request: RebalanceRequest) {
       'the disk cannot be emptied:',
       left,
       'Nothing was changed. A replica stays if the other disks of its node have no room for it, or if its partition is not in ' +
-        'sync. Add or enlarge a disk, shorten retention.ms, or see: npm run provision -- doctor',
+        'sync. Add or enlarge a disk, or see: npm run provision -- doctor',
     )
   }
   const preview = previewOf(found, balance, request)

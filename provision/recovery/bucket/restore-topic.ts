@@ -189,7 +189,7 @@ function refuseTakenName(
     [
       `the cluster has another topic ${other}. A client may have created it automatically. It was not changed.`,
       `To restore beside it: ${restore} --as ${name}-restored`,
-      `To get the name back, stop the clients of ${other}, delete that topic, and run: ${restore}${name === topic ? '' : ` --as ${name}`}`,
+      `To get the name back, stop the clients of ${other}, delete that topic with its records, and run: ${restore}${name === topic ? '' : ` --as ${name}`}`,
     ].join('\n'),
   )
 }
