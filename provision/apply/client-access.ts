@@ -143,6 +143,7 @@ function refusal(id: number, closed: readonly Tried[]): string {
     'No further node was restarted, because clients may be shut out too.',
     `${fix} Then run this command again.`,
     `If that takes long, let the other nodes serve its partitions: npm run provision -- stop --node ${id}`,
+    `  and after the fix: npm run provision -- start --node ${id}`,
     'If your clients do reach the node, run this command again with --accept-unreachable.',
   ].join('\n')
 }

@@ -1,7 +1,11 @@
 /**
  * Faults that operators meet, on a secure cluster with two brokers and two listeners on each node. `doctor` must name each fault
- * first, and the command that it prints must cure it. The tests build on each other.
+ * first, and the last alert must have the same fix. A shell runs its commands as the SSH user. Then a client outside the nodes must
+ * write, and read all its records. The tests build on each other.
  */
+import { writeFile } from 'node:fs/promises'
+import path from 'node:path'
+
 import { execa } from 'execa'
 
 import {
@@ -11,17 +15,20 @@ import {
   CONFIG_FILES,
   HOME,
   LOG_FOLDER,
+  QUORUM_FOLDER,
   QUORUM_UNIT,
 } from '../../provision/commands/host-layout.ts'
-import { apply } from '../../provision/verbs/apply.ts'
+import { quote } from '../../provision/commands/shell.ts'
 import { doctor } from '../../provision/verbs/doctor.ts'
-import { rotateCerts } from '../../provision/verbs/rotate-certs.ts'
 import { secure } from '../../provision/verbs/secure.ts'
-import { start } from '../../provision/verbs/start.ts'
 import { status } from '../../provision/verbs/status.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
+import { ext4Disks } from '../setup/small-disks.ts'
+import { startAlertReceiver, type AlertReceiver } from '../support/alert-receiver.ts'
+import { withSecret } from '../support/hosts-console.ts'
+import { tempFolder } from '../support/temp-folder.ts'
 import { SECURE } from '../support/provisioned-hosts.ts'
-import { describeWith } from '../support/requires.ts'
+import { both, describeWith } from '../support/requires.ts'
 import { subnetOf } from '../support/systemd-hosts.ts'
 import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
 import { waitUntil } from '../support/wait-until.ts'
@@ -38,22 +45,64 @@ const PROPERTIES = CONFIG_FILES[BROKER_UNIT]
 const RESTART = 'systemctl reset-failed broker; systemctl restart --no-block broker'
 const METRICS = '/var/lib/brokerkit/metrics/backup.prom'
 const DROP_IN = '/etc/systemd/system/broker.service.d'
+const META = `${LOG_FOLDER}/meta.properties`
+const ROOT = path.resolve(import.meta.dirname, '../..')
+/** More than preflight requires. The file is sparse. */
+const VOLUME_MIB = 16 * 1024
+const newPath = tempFolder()
+
+const squatting = (port: number): string =>
+  `systemd-run --quiet --unit=other --property=Restart=always --property=StartLimitIntervalSec=0 systemd-socket-activate --listen="$OWN:${port}" --accept true`
 
 interface Fault {
   readonly what: string
-  /** Runs at the console of node 2. $OWN is the node's address, and no host has $NOBODY. */
+  /** Runs at the console of node 2. $OWN is the node's address, no host has $NOBODY, and $OF_NODE_1 is that node's meta.properties. */
   readonly make: string
   readonly kind: string
   readonly problem: RegExp
-  /** For a cure that `doctor` gives in words. */
+  /** `doctor`: the alert says to run that. `none`: the fault harms no client, and only `doctor` reports it. */
+  readonly alert?: 'doctor' | 'none'
+  /** For the step that the fix gives in words. */
   readonly byHand?: string
 }
 
 const FAULTS: readonly Fault[] = [
   {
+    what: 'a meta.properties with another cluster id',
+    make: `sed -i 's/^cluster.id=.*/cluster.id=AAAAAAAAQACAAAAAAAAAAQ/' ${META}; ${RESTART}`,
+    kind: 'wrong-meta-properties',
+    problem: /does not run/,
+  },
+  {
+    what: 'an error after which ext4 takes no writes',
+    make: `mount -o remount,abort ${LOG_FOLDER}`,
+    kind: 'disk-read-only',
+    problem: /is mounted read-only$/,
+  },
+  {
+    what: 'a cloned data disk',
+    make: `echo "$OF_NODE_1" > ${META}; ${RESTART}`,
+    kind: 'wrong-meta-properties',
+    problem: /does not run/,
+  },
+  {
+    what: "a quorum member's folder that was put back from an older copy",
+    make: `systemctl stop quorum; rm -r ${QUORUM_FOLDER}/member; cp -a /root/member ${QUORUM_FOLDER}; systemctl start --no-block quorum`,
+    kind: 'quorum-data-lost',
+    problem: /cannot use its data/,
+  },
+  {
+    what: "a registry's port that is taken",
+    make: `systemctl stop schemas; ${squatting(8081)}; systemctl start --no-block schemas`,
+    kind: 'service-down',
+    problem: /^schemas.service on node 2/,
+    byHand: 'systemctl stop other',
+  },
+  {
     what: "an extra broker's client port that drops packets",
     make: 'ip rule add sport 10092 blackhole',
     kind: 'client-port-blocked',
+    alert: 'doctor',
     problem: /:10092 \(broker 1002, CLIENTS\): no answer; tried from this machine and nodes 1 and 3$/,
     byHand: 'ip rule delete sport 10092 blackhole',
   },
@@ -73,6 +122,7 @@ const FAULTS: readonly Fault[] = [
     what: 'an SSH user who has lost sudo',
     make: 'rm $(grep -l ubuntu /etc/sudoers.d/*)',
     kind: 'ssh-fails',
+    alert: 'none',
     problem: /sudo asks ubuntu for a password/,
   },
   {
@@ -82,6 +132,7 @@ $alter --entity-type brokers --entity-default --add-config leader.replication.th
 $alter --entity-type brokers --entity-name 1003 --add-config follower.replication.throttled.rate=1024
 $alter --topic ${TOPIC} --add-config 'follower.replication.throttled.replicas=0:2'`,
     kind: 'throttle-left',
+    alert: 'none',
     problem: /^replication of ledger is throttled to 1024 bytes/,
   },
   {
@@ -93,7 +144,7 @@ $alter --topic ${TOPIC} --add-config 'follower.replication.throttled.replicas=0:
   },
   {
     what: 'a port of an extra broker that is taken for a while',
-    make: `systemd-run --quiet --unit=other --property=Restart=always --property=StartLimitIntervalSec=0 systemd-socket-activate --listen="$OWN:10094" --accept true
+    make: `${squatting(10_094)}
 pkill -KILL --parent "$(systemctl show --property=MainPID --value broker)"`,
     kind: 'port-taken',
     problem: /^broker 1002 of node 2 is not registered.*10094/,
@@ -126,7 +177,7 @@ systemctl daemon-reload; ${RESTART}`,
   },
   {
     what: 'a log folder that is mounted read-only',
-    make: `systemctl stop broker; mount --bind ${LOG_FOLDER} ${LOG_FOLDER}; mount -o remount,bind,ro ${LOG_FOLDER}; ${RESTART}`,
+    make: `systemctl stop broker; mount -o remount,ro ${LOG_FOLDER}; ${RESTART}`,
     kind: 'disk-read-only',
     problem: /^\/home\/kafka\/logs on node 2 is mounted read-only$/,
   },
@@ -134,6 +185,7 @@ systemctl daemon-reload; ${RESTART}`,
     what: 'a wrong advertised address',
     make: `sed -i -E "/^advertised/s#CLIENTS://[0-9.]+#CLIENTS://$NOBODY#" ${PROPERTIES}; ${RESTART}`,
     kind: 'wrong-advertised-address',
+    alert: 'doctor',
     problem: /\.99:9092 \(broker 2, CLIENTS\), \S+\.99:10092 /,
   },
   {
@@ -150,12 +202,18 @@ systemctl daemon-reload; ${RESTART}`,
   },
 ]
 
-await describeWith(hostsWithEtcd, 'faults on three hosts', (needed) => {
-  const used = useHosts(needed, { bare: true, secure: true })
+await describeWith(both(hostsWithEtcd, ext4Disks), 'faults on three hosts', ([needed]) => {
+  const used = useHosts(needed, { bare: true, secure: true, volumes: new Map([[2, VOLUME_MIB]]) })
+  let receiver: AlertReceiver
+  afterAll(() => receiver?.close())
 
   async function atConsole(text: string): Promise<void> {
     const { initPid, address } = used.trial.host(2)
-    const env = { OWN: address, NOBODY: `${subnetOf(address)}.99` }
+    const env = {
+      OWN: address,
+      NOBODY: `${subnetOf(address)}.99`,
+      OF_NODE_1: await used.trial.onHost(1, `cat ${META}`),
+    }
     await execa('nsenter', ['--target', String(initPid), '--all', 'sh', '-ec', text], { env })
   }
 
@@ -173,29 +231,71 @@ await describeWith(hostsWithEtcd, 'faults on three hosts', (needed) => {
     return findings[0]!
   }
 
-  /** Runs the command as `doctor` has printed it. A shell reads the words for ssh. */
-  async function obey({ command }: Finding): Promise<void> {
-    const [first = '', ...verbs] = command.split(/(?:^| && )npm run provision -- /)
-    const [, asRoot] = /^as root at the machine's console: (.+)/.exec(first) ?? []
-    if (asRoot !== undefined) return atConsole(asRoot)
-    if (first !== '') {
-      const { stdout } = await execa('sh', ['-c', `ssh() { echo "$@"; }; ${first}`])
-      const [, address, text] = /^ubuntu@(\S+) -- (.+)/.exec(stdout)!
-      const { id } = used.trial.hosts.find((host) => host.address === address)!
-      expect(await used.trial.onHost(id, `${text} && echo cured`)).toMatch(/cured$/)
+  /** Runs a printed command line in a shell of the workstation. */
+  async function type(line: string): Promise<void> {
+    const { hosts, machines } = used.trial
+    const known = newPath('known_hosts')
+    await writeFile(known, hosts.map(({ address, hostKey }) => `${address} ${hostKey}\n`).join(''))
+    const provision = [process.execPath, ...used.trial.commandLineOf(ROOT)].map((word) => quote(word))
+    const functions = `ssh() { command ssh -F none -i ${quote(machines.identityFile)} -o UserKnownHostsFile=${quote(known)} "$@"; }
+npm() { shift 3; ${provision.join(' ')} "$@"; }`
+    await execa('sh', ['-c', `${functions}\n${line}`], { stdin: 'ignore' })
+  }
+
+  async function obey({ steps = [] }: Finding, byHand?: string): Promise<void> {
+    let words = ''
+    for (const step of steps) {
+      if ('say' in step) {
+        words = step.say
+        if (/^(?:open|stop) /i.test(words)) await atConsole(byHand!)
+      } else if (words.endsWith("machine's console:")) await atConsole(step.run)
+      else if (!words.endsWith('On AWS:')) await type(step.run)
     }
-    const place = used.trial.place()
-    const known: Readonly<Record<string, () => Promise<unknown>>> = {
-      apply: () => apply.perform(place, {}),
-      'start --node 2': () => start.perform(place, { node: 2 }),
-      'rotate-certs --repair': () => rotateCerts.perform(place, { repair: true }),
-    }
-    for (const verb of verbs) await known[verb]!()
+  }
+
+  /** Spares the wait for the timer. */
+  const checkHost = (): Promise<void> =>
+    atConsole('systemctl reset-failed brokerkit-check; systemctl restart brokerkit-check')
+
+  async function lastAlertSays(command: string, sinceMs: number): Promise<void> {
+    const firing = () =>
+      receiver.alerts().filter(({ status, atMs }) => status === 'firing' && atMs >= sinceMs)
+    await checkHost()
+    await waitUntil(
+      () => firing().at(-1)?.annotations['command'] === command,
+      `the last alert says ${command}`,
+      200_000,
+    ).catch((error: unknown) => {
+      throw new Error(`${String(error)}; but ${JSON.stringify(firing(), undefined, 1)}`)
+    })
+  }
+
+  async function clientWorks(): Promise<void> {
+    await used.ledger.write(10)
+    expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
   }
 
   test('a new cluster is well: all ports for clients are open, and no backup is due', async () => {
-    used.trial.keys = { ...SECURE, broker: { processes: 2 }, listeners: { OUTSIDE: { port: 9094 } } }
+    receiver = await startAlertReceiver(`${subnetOf(used.trial.host(1).address)}.1`)
+    used.trial.onVolumes = true
+    used.trial.keys = {
+      ...SECURE,
+      broker: { processes: 2 },
+      listeners: { OUTSIDE: { port: 9094 } },
+      schemas: true,
+      alerts: {
+        channels: { ops: { kind: 'webhook', secret: 'hook' } },
+        // The first two would tell of earlier faults, and of the test machine.
+        rules: {
+          restarts: { enabled: false },
+          'canary-slow': { enabled: false },
+          'service-down': { after: '10s' },
+        },
+      },
+    }
     await used.trial.provision()
+    await atConsole(`systemctl stop quorum; cp -a ${QUORUM_FOLDER}/member /root; systemctl start quorum`)
+    expect((await withSecret(used.trial, receiver.url, 'alert-secret', 'hook')).exitCode).toBe(0)
     await used.openLedger()
     await used.ledger.write(100)
     const { clientPorts } = await used.trial.waitUntilHealthy()
@@ -206,13 +306,44 @@ await describeWith(hostsWithEtcd, 'faults on three hosts', (needed) => {
     await doctorSays('nothing', (first) => first === undefined)
   })
 
-  test.each(FAULTS)('doctor finds $what, and its cure works', async ({ make, kind, problem, byHand }) => {
+  test.each(FAULTS)('the fix for $what works', async ({ make, kind, problem, alert, byHand }) => {
+    const sinceMs = Date.now()
     await atConsole(make)
-    const finding = await doctorSays(kind, (first) => first?.kind === kind && problem.test(first.problem))
+    const finding = await doctorSays(
+      kind,
+      (first) => first?.kind === kind && problem.test(first.problem) && !first.evidence,
+    )
     expect(finding.node ?? 2).toBe(2)
-    console.log(`${finding.problem}\n  do ${finding.command}`)
-    await (byHand === undefined ? obey(finding) : atConsole(byHand))
-    await doctorSays('nothing', (first) => first === undefined)
+    try {
+      if (alert !== 'none')
+        await lastAlertSays(alert ? 'npm run provision -- doctor' : finding.command, sinceMs)
+    } finally {
+      await obey(finding, byHand)
+      await doctorSays('nothing', (first) => first === undefined)
+      await checkHost()
+    }
+    await clientWorks()
+  })
+
+  test('a firewall that shuts the clients out after a reboot stops each roll, and the advice works', async () => {
+    const rule = `to ${subnetOf(used.trial.host(3).address)}.1 sport 9092 blackhole`
+    await used.trial.onHost(
+      3,
+      `printf '[Service]\\nExecStart=/bin/ip rule add ${rule}\\n[Install]\\nWantedBy=multi-user.target\\n' > /etc/systemd/system/firewall.service
+systemctl enable firewall`,
+    )
+    const reboot = 'npm run provision -- restart --reboot --node 3'
+    const closed = /this machine cannot connect to \S+:9092 \(broker 3, CLIENTS\)/
+    await expect(type(reboot)).rejects.toThrow(closed)
+    const before = await used.trial.invocations('broker')
+    const { stderr } = await used.trial.commandLine('restart')
+    expect(stderr).toMatch(closed)
+    expect(await used.trial.invocations('broker')).toEqual(before)
+    await type(/npm run provision -- stop .*/.exec(stderr)![0])
+    await used.ledger.write(10)
+    await used.trial.onHost(3, `systemctl disable firewall; ip rule delete ${rule}`)
+    await type(reboot)
+    await clientWorks()
   })
 
   test('status and node_exporter know the age of the last backup', async () => {

@@ -83,6 +83,8 @@ export class ProvisionedHosts {
   readonly machines: SystemdHosts
   /** The ids of the nodes in cluster.yaml. The other hosts are empty machines. */
   nodes: readonly number[]
+  /** The default for all runs, also those of the command line. */
+  onVolumes = false
   /** Further keys of cluster.yaml. */
   keys: Readonly<Record<string, unknown>> = { security: 'none' }
   /**
@@ -342,14 +344,14 @@ export class ProvisionedHosts {
 
   /** JSON is valid YAML. */
   #clusterText(parts: ClusterFileParts, keys = this.keys): string {
-    const { accept = ['os', 'cores', 'memory'], settings = {}, hostKeys, onVolumes } = parts
+    const { accept = ['os', 'cores', 'memory'], settings = {}, hostKeys, onVolumes = this.onVolumes } = parts
     return JSON.stringify({
       name: 'trial',
       nodes: this.#described.map(({ id, address, hostKey, volume }) => ({
         id,
         address,
         hostKeys: hostKeys ?? [hostKey],
-        ...(onVolumes === true && volume !== undefined && { dataDevice: volume, encrypt: false }),
+        ...(onVolumes && volume !== undefined && { dataDevice: volume, encrypt: false }),
       })),
       ssh: { identityFile: this.machines.identityFile },
       quorum: { etcd: { file: this.#etcd } },

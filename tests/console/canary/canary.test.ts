@@ -14,6 +14,8 @@ import { VisitRecord } from '../../../console/canary/record.ts'
 import type { PictureSource } from '../../../console/parts.ts'
 import { startPicture } from '../../../console/picture/start.ts'
 import { canaryProblems, type CanaryReport, isHealthy } from '../../../diagnosis/canary-problems.ts'
+import { isEffectOf } from '../../../diagnosis/effects.ts'
+import { findingsOf } from '../../../diagnosis/findings.ts'
 import { aclsOf } from '../../../provision/users/rights.ts'
 import { CONSOLE_GRANTS } from '../../../provision/users/service-users.ts'
 import { partContext } from '../../support/console-context.ts'
@@ -367,4 +369,22 @@ test.each([
     return [well, { ...well, from: broker - 1 || 3, ...trouble }]
   })
   expect(canaryProblems(reports, nodes, PLACE).map(({ node }) => node?.id)).toEqual(named)
+})
+
+test('a name that DNS does not know gets its own alert while another node is gone', () => {
+  const failure = {
+    step: 'connect',
+    broker: 2,
+    error: 'NETWORK_EXCEPTION',
+    reason: 'The host of b2:9092 has no address in DNS.',
+  } as const
+  const report = { broker: 2, times: {}, isSlow: false, isWell: false, failure, failingSinceMs: 0 }
+  const [found] = findingsOf(canaryProblems([report], [{ id: 2, address: '' }], PLACE), PLACE)
+  expect(found!.cause).toMatch(/^DNS does not know/)
+  const causes = [
+    { kind: 'partitions-under-min-isr', node: null },
+    { kind: 'node-gone', node: 3 },
+    { kind: 'node-gone', node: 2 },
+  ]
+  expect(causes.map((cause) => isEffectOf(found!, cause))).toEqual([false, false, true])
 })
