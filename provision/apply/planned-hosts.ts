@@ -54,7 +54,7 @@ export interface HostsOptions {
    */
   readonly clusterName?: string
   /** As in `RollOptions`. */
-  readonly acceptUnreachable?: boolean
+  readonly acceptUnreachable?: boolean | undefined
   /** The operator undoes the changes of the recorded runs up to this number, although the checkout has not seen them. */
   readonly undo?: number | undefined
   /** A restore from the bucket prepares the hosts. So the prefix may be another cluster's, and nothing is written there. */

@@ -112,7 +112,7 @@ test('the cause of an outage joins its alert, and ends with it', async () => {
 describe('the fix in the alert of an outage', () => {
   const FAILED = unit({ active: 'failed', sub: 'failed', result: 'exit-code' })
   const said = <T extends string>(name: T, text: string) => [
-    { unit: name, text, timeMs: undefined, isLast: true },
+    { unit: name, text, timeMs: undefined, isLast: true as const },
   ]
   const brokerSaid = (text: string, more: Partial<HostFacts> = {}): HostFacts =>
     host(

@@ -281,7 +281,7 @@ const faults: readonly (readonly [string, ClusterFacts, readonly Expected[]])[] 
       [
         'disk-below-reserve',
         /^node 2 has 1.1 GiB free; other brokers lead its partitions until 1.3/,
-        /^delete/,
+        /^enlarge/,
       ],
     ],
   ],
@@ -294,7 +294,7 @@ const faults: readonly (readonly [string, ClusterFacts, readonly Expected[]])[] 
       [
         'disk-below-reserve',
         'node 2 has 0.6 GiB free; it refuses records for partitions that only it can lead; logs take 14.0 of 16.0 GiB',
-        /^delete topics or records .* enlarge the volume$/,
+        /^enlarge the volume.* removes them for all consumers/,
       ],
       ['partitions-under-min-isr', /orders-0/, /status/],
       ['partitions-under-replicated', /orders-0/, /status/],
