@@ -24,11 +24,11 @@ export function fileProblems(node: SeenNode): Problem[] {
   ]
 }
 
-/** After an error, the kernel refuses a remount. Then the file system needs a check, whose exit code 1 means that it was repaired. */
+/** After an error, a remount fails or has no effect. Then the file system needs a check, whose exit code 1 means that it was repaired. */
 function remounting(mount: string): string {
   const folder = quote(mount)
   const afterError = mount.startsWith(LOG_FOLDER)
     ? `sudo umount ${folder} && { sudo fsck -p ${folder} || [ $? = 1 ]; } && sudo mount ${folder}`
     : 'echo Reboot this machine, which checks its file systems.; false'
-  return `sudo systemctl stop ${BROKER_UNIT}; sudo mount -o remount,rw ${folder} || { ${afterError}; }`
+  return `sudo systemctl stop ${BROKER_UNIT}; sudo mount -o remount,rw ${folder} && sudo touch ${folder} || { ${afterError}; }`
 }

@@ -251,7 +251,11 @@ export class ProvisionedHosts {
   commandLineOf(root: string, ...words: readonly string[]): string[] {
     const inventoryFile = path.join(this.#checkout, 'inventory.json')
     const clusterFile = path.join(this.#checkout, 'cluster.yaml')
-    writeFileSync(inventoryFile, JSON.stringify(this.target().inventory))
+    // Only cluster.yaml can name further listeners.
+    const inventory = JSON.stringify(this.target().inventory, (key, value: unknown) =>
+      key === 'listeners' ? undefined : value,
+    )
+    writeFileSync(inventoryFile, inventory)
     // An earlier release does not know broker.processes.
     writeFileSync(
       clusterFile,

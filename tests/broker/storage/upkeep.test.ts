@@ -72,7 +72,7 @@ test('flushes a rolled segment in the background, and then updates the recovery 
     files.readFile(`${DIRECTORY}/recovery-point-offset-checkpoint`)?.toString() ?? ''
   const flushed = log.recoveryPoint
   clock.advance(60_000)
-  await waitUntil(() => checkpoint() !== '', 'the checkpoint is written')
+  await waitUntil(() => checkpoint().includes('t 0'), 'the checkpoint has the partition')
   expect(checkpoint()).toBe(`0\n1\nt 0 ${flushed}\n`)
 })
 
