@@ -1,12 +1,13 @@
-/** Connects a task with the consumer: it bounds the records that wait, chooses the next one, and knows the offsets to commit. */
+/** Connects a task with the consumer: it bounds the records that wait, processes the next one, and knows the offsets to commit. */
 import type { Consumer, PartitionOffset } from '../../client/api.ts'
 import type { SpoolRoom } from '../state/spool.ts'
 import type { InputRecord } from '../tasks/host.ts'
-import { decoded, earliestOf, type Input, MAX_WAITING_RECORDS } from '../tasks/input.ts'
+import { decoded, type Input, MAX_WAITING_RECORDS } from '../tasks/input.ts'
 import { decodeMetadata, type OffsetMetadata } from '../tasks/offset-metadata.ts'
 import { unstamped } from '../tasks/stamp.ts'
 import type { Task } from '../tasks/task.ts'
 import type { CapturedInput } from './captured-input.ts'
+import { type Choice, chooseNext, type TableWait, type TaskView } from './next-record.ts'
 import { OrderedInput } from './ordered-input.ts'
 import { nameOf } from './restorer.ts'
 import { Sorter } from './sorter.ts'
@@ -19,8 +20,6 @@ import type { Place } from '../errors.ts'
 const [STRIDE_RECORDS, MAX_STRIDES] = [10_000, 20]
 /** The mark of the latest turn that the task has taken. */
 const TURN = '@turn'
-/** A busy table without lag holds a stream for so many times max.task.idle.ms. */
-const BUSY_FACTOR = 10
 /** The brokers' default of offset.metadata.max.bytes. */
 const MAX_METADATA_CHARS = 4096
 
@@ -41,29 +40,21 @@ export class RunningTask {
   committed: readonly PartitionOffset[]
   /** The last record that came after records that a replay would process later. */
   straggler: Place | undefined
-  /** A record without a partner that has held its stream beyond the usual limit, because this table is being loaded. */
-  awaitsLoad: { readonly record: Place; readonly table: string } | undefined
+  awaitsLoad: Choice['awaitsLoad']
   readonly #consumer: Consumer
-  readonly #maxIdleMs: number
   readonly #paused: Set<Input>
   readonly #history: StoreHistory | undefined
   readonly #historyMarks: ReadonlyMap<string, HistoryMarks | undefined>
   readonly #sorters = new Map<Input, Sorter>()
   readonly #waitingRows = new Map<Input, WaitingRows>()
-  /** The joined tables among `#main`. */
+  /** The joined tables that take turns. */
   readonly #tables: readonly OrderedInput[]
-  /** The inputs that take turns. */
-  readonly #main: readonly OrderedInput[]
-  /** `#main`, and each input of a loop by itself. */
-  readonly #groups: readonly (readonly OrderedInput[])[]
-  /** No final result depends on the order of these inputs. */
-  readonly #others: readonly Input[]
+  readonly #view: TaskView
   #snapshot: Snapshot | undefined
   #holder: Floor | undefined
   /** The wait ends with this turn. Earlier records that come meanwhile do not end it. */
   #held: { readonly sinceMs: number; readonly turnMs: number } | undefined
-  /** Since when only busy tables hold the streams, and when they last got a new key. */
-  #behind: { readonly sinceMs: number; grownMs: number } | undefined
+  #tableWait: TableWait | undefined
   #processed = 0
   #latestTurnMs = -1
   /** The turns at which strides ended that the slowest reader has not passed yet. */
@@ -86,7 +77,6 @@ export class RunningTask {
     this.task = task
     this.committed = starts
     this.#consumer = consumer
-    this.#maxIdleMs = maxIdleMs
     this.#paused = new Set(task.inputs)
     for (const { topic, offset, metadata = '' } of starts) {
       const input = task.inputs.find((one) => one.topic === topic)!
@@ -105,13 +95,18 @@ export class RunningTask {
       inputs.map(
         (input, rank) => new OrderedInput(input, rank, input.order!.movesTime, this.#sorters.get(input)),
       )
-    this.#main = groupOf(ordered.filter(({ order }) => !order!.isLoop))
-    this.#tables = this.#main.filter(({ isTable }) => isTable)
-    this.#groups = [
-      ...ordered.filter(({ order }) => order!.isLoop).map((input) => groupOf([input])),
-      this.#main,
-    ]
-    this.#others = task.inputs.filter(({ order }) => !order)
+    const main = groupOf(ordered.filter(({ order }) => !order!.isLoop))
+    this.#tables = main.filter(({ isTable }) => isTable)
+    this.#view = {
+      main,
+      groups: [...ordered.filter(({ order }) => order!.isLoop).map((input) => groupOf([input])), main],
+      others: task.inputs.filter(({ order }) => !order),
+      sorters: this.#sorters,
+      maxIdleMs,
+      hasLag: (input) => consumer.lag(input) !== 0,
+      lacksRow: (table, record) => task.lacksRow(table, record),
+      nowMs: () => performance.now(),
+    }
     this.regulate()
   }
 
@@ -122,7 +117,7 @@ export class RunningTask {
   /** Whether it waits for other partitions at times. */
   get needsWatermarks(): boolean {
     return (
-      this.#main.length > 1 ||
+      this.#view.main.length > 1 ||
       this.#sorters.size > 0 ||
       this.task.orderedSinks.length > 0 ||
       this.task.hasClosers
@@ -168,7 +163,7 @@ export class RunningTask {
     const rows = this.#waitingRows.get(input)
     if (rows === undefined) return receive
     const positions = this.#consumer.positions().filter(({ partition }) => partition === input.partition)
-    const ends = this.#main.map(
+    const ends = this.#view.main.map(
       (one) =>
         (positions.find((at) => at.topic === one.input.topic)?.offset ?? Infinity) +
         (this.#consumer.lag(one.input) ?? Infinity),
@@ -184,19 +179,19 @@ export class RunningTask {
   learn(snapshot: Snapshot, positions: ReadonlyMap<string, number>): void {
     if (snapshot !== this.#snapshot) {
       const timeMs = snapshot.timeOf(this.task.plan.order.clockTopics)
-      for (const group of this.#groups) for (const one of group) one.learn(snapshot, group, timeMs)
+      for (const group of this.#view.groups) for (const one of group) one.learn(snapshot, group, timeMs)
       const readers = this.task.orderedSinks.flatMap((topic) => snapshot.readersOf(topic, true))
       this.#slowestReader = readers.toSorted((a, b) => a.ms - b.ms)[0]
       this.#strides = this.#strides.filter((turnMs) => turnMs > this.#slowestReader!.ms)
       this.#snapshot = snapshot
     }
-    for (const one of this.#groups.flat()) one.reach(positions.get(nameOf(one.input)) ?? -1)
+    for (const one of this.#view.groups.flat()) one.reach(positions.get(nameOf(one.input)) ?? -1)
   }
 
   /** Gives the results that are due, although no record has come to move the time. */
   closeWindows(): void {
     if (!this.task.hasClosers || !this.task.hasRoom) return
-    const toMs = Math.min(...this.#main.flatMap((one) => [one.floorMs(true), one.commonMs]))
+    const toMs = Math.min(...this.#view.main.flatMap((one) => [one.floorMs(true), one.commonMs]))
     if (toMs >= this.task.closesAtMs(false)) this.task.advance(toMs)
   }
 
@@ -212,7 +207,7 @@ export class RunningTask {
   /** A sorter that waits for a writer must read on, because that writer's records may come later in the partition. */
   regulate(): void {
     for (const input of this.task.inputs) {
-      const own = this.#groups.flat().find((one) => one.input === input)
+      const own = this.#view.groups.flat().find((one) => one.input === input)
       if (this.waitingIn(input) <= MAX_WAITING_RECORDS || (own?.sorter !== undefined && !own.isSorted)) {
         if (this.#paused.delete(input)) this.#consumer.resume([input])
       } else if (!this.#paused.has(input)) {
@@ -232,7 +227,7 @@ export class RunningTask {
         offset: position,
         marks: [],
       }
-      const lowMs = this.#groups.flat().find((one) => one.input === input)?.lowMs ?? -1
+      const lowMs = this.#view.groups.flat().find((one) => one.input === input)?.lowMs ?? -1
       const captured = this.captured.find(({ topic }) => topic === input.topic)
       const needed: OffsetMetadata['marks'] = [
         ...(captured?.marksAt(offset, input.first, this.#consumer.lag(input)) ?? []),
@@ -260,81 +255,21 @@ export class RunningTask {
 
   #next(): OrderedInput | Input | undefined {
     if (!this.task.hasRoom) return undefined
-    this.#holder = undefined
-    let next: OrderedInput | Input | undefined = this.#nextOther()
-    for (const group of this.#groups) next ??= this.#nextInTurn(group)
-    if (next === undefined && this.#holder !== undefined)
+    const slowReader = this.#strides.length > MAX_STRIDES ? this.#slowestReader : undefined
+    const { next, holder, wait, awaitsLoad } = chooseNext(this.#view, this.#tableWait, slowReader)
+    this.#holder = holder
+    this.#tableWait = wait
+    this.awaitsLoad = awaitsLoad ?? this.awaitsLoad
+    if (next === undefined && holder !== undefined)
       this.#held ??= {
         sinceMs: performance.now(),
         turnMs: Math.max(
-          ...this.#groups
+          ...this.#view.groups
             .flat()
             .map(({ sorter, input, first }) => sorter?.lastFirstMs ?? (first ? input.lowMs : -1)),
         ),
       }
     return next
-  }
-
-  /** The task waits for records that the broker has already, as Java's does (KIP-695). That saves needless updates. */
-  #nextOther(): Input | undefined {
-    const inputs = this.#others
-    if (this.#sorters.size > 0) for (const input of inputs) if (this.#sorters.get(input)?.first) return input
-    if (inputs.length < 2) return inputs[0]?.length ? inputs[0] : undefined
-    const next = earliestOf(inputs)
-    return this.#maxIdleMs >= 0 &&
-      inputs.some((input) => input.length === 0 && this.#consumer.lag(input) !== 0)
-      ? undefined
-      : next
-  }
-
-  #nextInTurn(group: readonly OrderedInput[]): OrderedInput | undefined {
-    const next = firstInTurn(group)
-    // A record without a stamp has no place in the order.
-    if (next === undefined || next.turnMs < 0) return next
-    const holder = this.#holderOf(next, group)
-    if (holder === undefined) {
-      if (group === this.#main && !next.isTable) this.#behind = undefined
-      return next
-    }
-    if (group === this.#main && this.#mayPassTables()) return next
-    this.#holder ??= holder
-    return undefined
-  }
-
-  #holderOf(next: OrderedInput, group: readonly OrderedInput[]): Floor | undefined {
-    const { turnMs } = next
-    let holder =
-      this.#strides.length > MAX_STRIDES && turnMs > this.#slowestReader!.ms ? this.#slowestReader : undefined
-    for (const one of group)
-      if (
-        this.#maxIdleMs > 0 ||
-        one.sorter !== undefined ||
-        one.input.awaitsValue ||
-        this.#consumer.lag(one.input) !== 0
-      )
-        holder ??= one.holding(next, turnMs)
-    return holder
-  }
-
-  /**
-   * A table that keeps getting rows with old times is never idle, and may never reach the streams' time. So their wait has a limit.
-   * Only a record without a partner waits longer, while the table is being loaded.
-   */
-  #mayPassTables(): boolean {
-    if (this.#tables.length === 0) return false
-    const streams = this.#main.filter(({ isTable }) => !isTable)
-    const next = firstInTurn(streams)
-    if (next === undefined || this.#holderOf(next, streams) !== undefined) return false
-    const tables = this.#tables.filter((one) => one.turnMs <= next.turnMs || one.holding(next, next.turnMs))
-    if (!tables.every((one) => this.#consumer.lag(one.input) === 0 && one.hasCaughtUpWith(next))) return false
-    const nowMs = performance.now()
-    const { sinceMs, grownMs } = (this.#behind ??= { sinceMs: nowMs, grownMs: nowMs })
-    const limitMs = BUSY_FACTOR * this.#maxIdleMs
-    if (nowMs < sinceMs + limitMs) return false
-    const lacking = tables.find(({ input }) => this.task.lacksRow(input, next.first!))
-    if (lacking === undefined || nowMs >= grownMs + limitMs) return true
-    this.awaitsLoad = { record: next.first!, table: lacking.input.topic }
-    return false
   }
 
   /** Gives the first record of a stream the waiting rows without which it would find no partner. */
@@ -366,11 +301,11 @@ export class RunningTask {
     const { input, turnMs, movesTime, isTable } = next
     if (turnMs >= (this.#held?.turnMs ?? Infinity)) this.#held = undefined
     if (!isTable) this.awaitsLoad = undefined
-    if (isTable && this.#behind && this.task.lacksRow(input, next.first!))
-      this.#behind.grownMs = performance.now()
+    if (isTable && this.#tableWait && this.task.lacksRow(input, next.first!))
+      this.#tableWait = { ...this.#tableWait, grownMs: performance.now() }
     if (!input.order!.isFirst && !input.order!.isLoop) this.#bringRowsForward(next)
     // A table's time may be far ahead of an idle stream's, so it closes only what the streams have passed.
-    const clocks = movesTime || !this.task.hasClosers ? [] : this.#main.filter((one) => one.movesTime)
+    const clocks = movesTime || !this.task.hasClosers ? [] : this.#view.main.filter((one) => one.movesTime)
     if (clocks.length > 0) this.task.advance(Math.min(turnMs, ...clocks.map((one) => one.floorMs(false))))
     const { first } = this.#filled(input)
     if (turnMs >= 0 && !input.order!.isLoop) {
@@ -382,7 +317,7 @@ export class RunningTask {
     if (
       ++this.#processed % STRIDE_RECORDS === 0 &&
       this.#slowestReader !== undefined &&
-      this.#groups.length === 1
+      this.#view.groups.length === 1
     )
       this.#strides.push(turnMs)
   }
@@ -391,10 +326,4 @@ export class RunningTask {
     if (input.length === 0) input.add(this.#sorters.get(input)!.take())
     return input
   }
-}
-
-function firstInTurn(inputs: readonly OrderedInput[]): OrderedInput | undefined {
-  let first: OrderedInput | undefined
-  for (const one of inputs) if (one.turnMs < (first?.turnMs ?? Infinity)) first = one
-  return first
 }
