@@ -19,7 +19,7 @@ import { StateFolder } from './state/state-folder.ts'
 import { boundsOf, checkKind, queryOf, type StoreView, type TimeRange, viewOf } from './state/store-view.ts'
 import { type BadRecordCounts, BadRecords } from './tasks/bad-records.ts'
 import { checkTopology, type StoreEntry, type Topology } from './topology/plan.ts'
-import { withFormerDefault } from './runtime/former-default.ts'
+import { withFormerDefault, withFormerOrder } from './runtime/former-default.ts'
 import { withPossibleGuarantee } from './runtime/writer.ts'
 
 export interface StreamsStatus {
@@ -197,13 +197,11 @@ export class KafkaStreams {
       if (settings.maxIdleMs >= 0)
         for (const { order } of topology.subtopologies)
           order.warnings.forEach((warning) => settings.warn(warning))
-      const inherited = withFormerDefault(
-        settings,
-        topology,
-        await listGroupOffsets(cluster, settings.applicationId),
-      )
-      const possible = await withPossibleGuarantee(cluster, inherited, around.processId)
-      this.#worker = new Worker({ ...around, settings: possible }, this.#server?.address)
+      const offsets = await listGroupOffsets(cluster, settings.applicationId)
+      const own = offsets.filter(({ topic }) => around.topics.sources.includes(topic))
+      const inherited = withFormerOrder(withFormerDefault(settings, topology, offsets), topology, own)
+      const possible = await withPossibleGuarantee(cluster, inherited.settings, around.processId)
+      this.#worker = new Worker({ ...around, ...inherited, settings: possible }, this.#server?.address)
       await this.#worker.run(this.#stop.signal, afterStep)
     } catch (error) {
       if (this.#tooLate !== undefined || !(error instanceof ClosedError))

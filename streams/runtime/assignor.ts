@@ -16,6 +16,8 @@ type Layout = readonly {
   readonly stores: readonly string[]
 }[]
 
+const WAITING = 'of records that wait for watermarks'
+
 export interface Presence {
   readonly processId: string
   readonly host: string
@@ -46,7 +48,7 @@ export function assignorOf(
       // A process without watermarks would repeat records that are done, and would hold back the others.
       ...(settings.maxIdleMs !== -1 &&
       [...plan.order.sources.values()].some(({ feeders }) => feeders.length > 0)
-        ? ['of records that wait for watermarks']
+        ? [WAITING]
         : []),
     ].sort(),
   }))
@@ -114,10 +116,13 @@ function difference(own: Layout, others: Layout): string {
       ),
     )
   const only = (subject: string, a: Layout, b: Layout): string => {
-    const parts = partsOf(a).filter((part) => !partsOf(b).includes(part))
+    const parts = partsOf(a).filter((part) => !part.includes(WAITING) && !partsOf(b).includes(part))
     return parts.length === 0 ? '' : ` Only ${subject} ${parts.join(', ')}.`
   }
-  return `Other processes run this application with another topology.${only('this process has', own, others)}${only('they have', others, own)} Stop them first, or choose another application.id.`
+  const parts = only('this process has', own, others) + only('they have', others, own)
+  return parts === ''
+    ? 'Other processes run this application with the same topics and stores, but order its records differently. They have another release of brokerkit, other steps, or only one side has max.task.idle.ms=-1. Let them reach a lag of 0, stop them all, and start this process again. The state stays.'
+    : `Other processes run this application with another topology.${parts} Stop them first, or choose another application.id.`
 }
 
 function bytesOf(content: object): Buffer {

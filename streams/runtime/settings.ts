@@ -149,7 +149,7 @@ export async function settingsOf(config: StreamsConfig, topology: Topology) {
     acceptableLag: own.integer('acceptable.recovery.lag') ?? 10_000,
     maxIdleMs: own.integer('max.task.idle.ms', -1) ?? 1000,
     isIdleSet: own.integer('max.task.idle.ms', -1) !== undefined,
-    keepsFormerDefault: false,
+    formerMarks: [] as readonly string[],
     acceptedChange: own.text('accept.topology.change'),
     quietMs: own.integer('window.quiet.ms'),
     lateTopic: own.text('late.records.topic') || undefined,

@@ -12,7 +12,7 @@ import {
   listOffsets,
   type PartitionOffset,
 } from '../../client/api.ts'
-import { FORMER_DEFAULT } from './former-default.ts'
+import { FORMER_ORDER } from './former-default.ts'
 import { nameOf } from './restorer.ts'
 import type { Surroundings } from './surroundings.ts'
 import { TaskSet } from './task-set.ts'
@@ -118,6 +118,16 @@ export class Shift {
     this.#commitAtMs = performance.now() + this.#around.settings.commitIntervalMs
   }
 
+  /** The commit before tasks leave. Their next owner may have release 0.4, which would ignore deferred work. */
+  async handOver({ withFiles = false } = {}): Promise<void> {
+    await this.commit({ withFiles })
+    if (!this.#around.settings.formerMarks.includes(FORMER_ORDER)) return
+    while (this.tasks.running.some(({ task }) => task.hasDeferred)) {
+      for (const { task } of this.tasks.running) task.runDeferred()
+      await this.commit()
+    }
+  }
+
   #waitMs(): number {
     const { running, globals } = this.tasks
     if (globals === undefined || this.#isSettling) return MAX_WAIT_MS
@@ -197,7 +207,7 @@ export class Shift {
   /** Returns the offsets of each running task. */
   #offsets(): PartitionOffset[][] {
     const positions = this.#positions()
-    const marks = this.#around.settings.keepsFormerDefault ? [[FORMER_DEFAULT, 1] as const] : []
+    const marks = this.#around.settings.formerMarks.map((name) => [name, 1] as const)
     return this.tasks.running.map((running) => running.offsets(positions, marks))
   }
 

@@ -7,13 +7,11 @@
  */
 import type { GroupOffset, PartitionOffset } from '../../client/api.ts'
 import { StreamsError } from '../errors.ts'
-import { decodeMetadata, NO_LASTING_STATE, type OffsetMetadata } from '../tasks/offset-metadata.ts'
+import { decodeMetadata, NO_LASTING_STATE, type OffsetMetadata, STEPS } from '../tasks/offset-metadata.ts'
 import { hashOf } from '../topology/lineage.ts'
 import { changelogName, type StorePlan, topicName, type TopicPlan, type Topology } from '../topology/plan.ts'
 import type { Settings } from './settings.ts'
 
-/** Begins the name of the mark. Its value is the offset, because Java carries marks on to later offsets. */
-const STEPS = '@steps:'
 const MISSED = '....'
 const ID_CHARS = 5
 const MAX_ABSENT_STORES = 16

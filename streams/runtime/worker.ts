@@ -147,7 +147,7 @@ export class Worker {
       if (performance.now() >= this.#choresAtMs) this.#doChores(shift)
       afterStep()
     }
-    await shift.commit({ withFiles: true })
+    await shift.handOver({ withFiles: true })
     this.#reportStraggler(shift)
     if (this.peers.length === 1 && shift.tasks.running.some(({ isAheadOfOffsets }) => isAheadOfOffsets))
       this.#around.settings.warn(
@@ -186,7 +186,7 @@ export class Worker {
     const shift = this.#shift
     if (shift === undefined) return
     try {
-      await shift.commit()
+      await shift.handOver()
       shift.tasks.stop(partitions)
       then?.(shift)
       shift.wake()

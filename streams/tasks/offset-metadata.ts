@@ -16,6 +16,8 @@ export interface OffsetMetadata {
 
 const VERSION = 2
 
+/** Begins the name of the mark that lists the stores behind an input. Releases before 0.5 do not commit it. */
+export const STEPS = '@steps:'
 /** Tells the reset tool that an input fills no store, apart from windows and timers. Its value is the offset. */
 export const NO_LASTING_STATE = '@transient'
 /** Only the input of a captured table has this mark. Its value is the first offset that the table knows of. */

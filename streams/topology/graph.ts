@@ -117,12 +117,13 @@ export class Graph {
       nodes,
       isGlobal: this.#globalSources.has(nodes[0]!),
     }))
-    const orders = ordersOf(groups.map(({ nodes }) => nodes))
+    const members = groups.map(({ nodes }) => nodes)
+    const [orders, formerOrders] = [ordersOf(members), ordersOf(members, true)]
     const lineageOf = lineagesOf([...this.#nodes.values()])
     return {
       subtopologies: groups
         .filter(({ isGlobal }) => !isGlobal)
-        .map(({ id, nodes }) => this.#subtopology(id, nodes, orders[id]!, lineageOf)),
+        .map(({ id, nodes }) => this.#subtopology(id, nodes, orders[id]!, formerOrders[id]!, lineageOf)),
       globalTables: groups
         .filter(({ isGlobal }) => isGlobal)
         .map(({ nodes }) => {
@@ -137,6 +138,7 @@ export class Graph {
     id: number,
     nodes: readonly GraphNode[],
     order: Order,
+    formerOrder: Order,
     lineageOf: (store: StorePlan) => Lineage,
   ): Subtopology {
     const topicsOf = (sources: readonly GraphNode[]) =>
@@ -161,6 +163,7 @@ export class Graph {
       stores: storesOf(nodes),
       copartitioned: joins.map(topicsOf),
       order,
+      formerOrder,
       lineages: new Map(storesOf(nodes).map((store) => [store, lineageOf(store)])),
     }
   }

@@ -71,8 +71,8 @@ export interface Order {
 
 type Links = (node: GraphNode) => readonly GraphNode[]
 
-/** Returns the order of each group of nodes. */
-export function ordersOf(groups: readonly (readonly GraphNode[])[]): Order[] {
+/** Returns the order of each group of nodes. With `isFormer`, a step that prefers order gets it behind a loop too, as in release 0.4. */
+export function ordersOf(groups: readonly (readonly GraphNode[])[], isFormer = false): Order[] {
   const all = groups.flat()
   const parents: Links = (node) => node.parents
   const feeding = feedingOf(all)
@@ -95,7 +95,7 @@ export function ordersOf(groups: readonly (readonly GraphNode[])[]): Order[] {
   const countUpdates = having('counts').filter((node) => isBehind(node, having('givesUpdates')))
   const needOrder = [
     ...having('needsOrder'),
-    ...having('prefersOrder').filter((node) => !isBehind(node, loops)),
+    ...having('prefersOrder').filter((node) => isFormer || !isBehind(node, loops)),
     ...countUpdates,
   ]
   const feedOrder = upstream([...needOrder, ...moveStreamTime])
