@@ -3,16 +3,20 @@
  *
  *   a hash of the changelog's name and id (5 characters) | the fingerprint of the store's steps, or MISSED (4 characters)
  *
- * A topology without a listed store keeps its entry, and makes it MISSED with the first record.
+ * A topology without a listed store keeps its entry, and makes it MISSED with the first record. After an accepted change, the
+ * entry also has the former fingerprint, for a rollback. Such entries have their own mark, which 0.5.0 ignores, so it runs both topologies too.
+ * The value of each mark is the offset, because Java carries marks on to later offsets.
  */
 import type { GroupOffset, PartitionOffset } from '../../client/api.ts'
 import { StreamsError } from '../errors.ts'
 import { decodeMetadata, NO_LASTING_STATE, type OffsetMetadata, STEPS } from '../tasks/offset-metadata.ts'
-import { hashOf } from '../topology/lineage.ts'
+import { hashOf, tokenOf } from '../topology/lineage.ts'
 import { changelogName, type StorePlan, topicName, type TopicPlan, type Topology } from '../topology/plan.ts'
 import type { Settings } from './settings.ts'
 
-const MISSED = '....'
+const CHANGED = '@changed:'
+/** In place of a fingerprint. DETACHED: the topic no longer feeds the store. */
+const [MISSED, DETACHED] = ['....', '////']
 const ID_CHARS = 5
 const MAX_ABSENT_STORES = 16
 
@@ -47,19 +51,29 @@ export class StoreHistory {
       }))
   }
 
-  /** Call it before the `missing` changelogs are created. `offsets` are those of the topology's inputs. */
-  check(offsets: readonly GroupOffset[], missing: readonly string[], resetAdvice: string): void {
+  /**
+   * Call it before the `missing` changelogs are created. `offsets` are those of the topology's inputs. `leftBehind` is a further problem,
+   * which the token accepts too.
+   */
+  check(
+    offsets: readonly GroupOffset[],
+    missing: readonly string[],
+    resetAdvice: string,
+    leftBehind?: string,
+  ): void {
     const used = offsets.filter(({ metadata }) => (decodeMetadata(metadata)?.timeMs ?? -1) >= 0)
     const problems = this.#stores.flatMap(
       (store) =>
         (missing.includes(store.changelog) ? lackOf(store, used) : this.#changeOf(store, used)) ?? [],
     )
+    if (leftBehind !== undefined) problems.unshift(leftBehind)
     if (problems.length === 0) return
     // The token belongs to this topology, so a forgotten setting does not accept the next one.
-    const token = hashOf(this.#stores.map(({ plan, fingerprint }) => plan.name + fingerprint).sort())
-      .replaceAll(/[^a-z]/g, '')
-      .slice(0, 8)
-    if (this.#settings.acceptedChange !== token)
+    const steps = tokenOf(this.#stores.map(({ plan, fingerprint }) => plan.name + fingerprint).sort())
+    // Only the first process of a deploy finds topics missing. The others need just the first part.
+    const token =
+      leftBehind === undefined ? steps : steps + tokenOf([...this.#topicIds.keys(), ...missing].sort())
+    if (!this.#settings.acceptedChange?.startsWith(token))
       throw new StreamsError(
         `The topology has changed. ${problems.join(' ')} Undo the change, or set accept.topology.change=${token} to continue with the state as it is. ${resetAdvice}`,
       )
@@ -71,14 +85,22 @@ export class StoreHistory {
   /** The marks of an input that starts at this offset. */
   marksFrom(start: PartitionOffset): HistoryMarks {
     const fed = this.#stores.filter(({ topics }) => topics.includes(start.topic))
-    const own = fed.map((store) => this.#idOf(store) + store.fingerprint).join('')
-    const present = new Set(this.#stores.map((store) => this.#idOf(store)))
-    const absent = [...entriesOf(start)].filter(([id]) => !present.has(id)).slice(0, MAX_ABSENT_STORES)
+    const entries = entriesOf(start)
+    let [own, changed] = ['', '']
+    for (const store of this.#stores) {
+      const [id, steps] = [this.#idOf(store), stepsOf(store, start.topic)]
+      const former = entries.get(id)?.find((one) => one !== steps && one !== MISSED)
+      if (former !== undefined) changed += id + steps + former
+      else if (steps !== DETACHED) own += id + steps
+      entries.delete(id)
+    }
+    const absent = [...entries].filter(([, [steps]]) => steps !== DETACHED).slice(0, MAX_ABSENT_STORES)
     const isTransient = this.#stores.length > 0 && fed.every(({ plan }) => plan.timeOf !== undefined)
     return (offset, hasProcessed) => {
-      const entries = own + absent.map(([id, steps]) => id + (hasProcessed ? MISSED : steps)).join('')
+      const listed = own + absent.map(([id, [steps]]) => id + (hasProcessed ? MISSED : steps)).join('')
       return [
-        [STEPS + entries, entries === '' ? -1 : offset],
+        [STEPS + listed, listed + changed === '' ? -1 : offset],
+        [CHANGED + changed, changed === '' ? -1 : offset],
         [NO_LASTING_STATE, isTransient ? offset : -1],
       ]
     }
@@ -95,13 +117,19 @@ export class StoreHistory {
 
   #changeOf(store: Store, offsets: readonly GroupOffset[]): string | undefined {
     const id = this.#idOf(store)
-    for (const offset of offsets) {
-      const steps = entriesOf(offset).get(id)
-      if (steps === MISSED)
-        return `Store ${store.plan.name} has missed records of topic ${offset.topic}, because a topology without this store has read them.`
-      if (steps !== undefined && (steps !== store.fingerprint || !store.topics.includes(offset.topic)))
-        return `Store ${store.plan.name} was filled by other steps than it has before it now, so it would mix old and new results.`
-    }
+    const entries = offsets.map((offset) => ({ topic: offset.topic, steps: entriesOf(offset).get(id) ?? [] }))
+    const missed = entries.find(({ steps }) => steps[0] === MISSED)
+    if (missed !== undefined)
+      return `Store ${store.plan.name} has missed records of topic ${missed.topic}, because a topology without this store has read them.`
+    if (entries.every(({ topic, steps }) => steps.length === 0 || steps[0] === stepsOf(store, topic)))
+      return undefined
+    if (
+      !entries.some(({ topic, steps }) => store.topics.includes(topic) && steps.includes(store.fingerprint))
+    )
+      return `Store ${store.plan.name} was filled by other steps than it has before it now, so it would mix old and new results.`
+    this.#settings.warn(
+      `Store ${store.plan.name} was also filled by another version of the topology, as in a rollback. It continues with the results of both.`,
+    )
     return undefined
   }
 
@@ -118,9 +146,16 @@ function lackOf({ plan, wholeTopics }: Store, offsets: readonly GroupOffset[]): 
   )
 }
 
-function entriesOf({ offset, metadata = '' }: PartitionOffset | GroupOffset): Map<string, string> {
-  const [name = ''] =
-    decodeMetadata(metadata)?.marks.find(([one, value]) => one.startsWith(STEPS) && value === offset) ?? []
-  const entries = name.slice(STEPS.length).match(/.{9}/g) ?? []
-  return new Map(entries.map((entry) => [entry.slice(0, ID_CHARS), entry.slice(ID_CHARS)]))
+function stepsOf({ topics, fingerprint }: Store, topic: string): string {
+  return topics.includes(topic) ? fingerprint : DETACHED
+}
+
+/** The fingerprints of each store, the latest first. */
+function entriesOf({ offset, metadata = '' }: PartitionOffset | GroupOffset): Map<string, string[]> {
+  const names = decodeMetadata(metadata)?.marks.flatMap(([name, value]) => (value === offset ? name : []))
+  const listIn = (mark: string) => names?.find((name) => name.startsWith(mark))?.slice(mark.length)
+  const entries = [listIn(STEPS)?.match(/.{9}/g), listIn(CHANGED)?.match(/.{13}/g)].flatMap(
+    (all) => all ?? [],
+  )
+  return new Map(entries.map((entry) => [entry.slice(0, ID_CHARS), entry.slice(ID_CHARS).match(/.{4}/g)!]))
 }

@@ -138,11 +138,11 @@ export class Topics {
       this.resetAdvice,
     )
     const addsTopics = missing.length > 0 && this.#historyOf(offsets).length > 0
-    if (addsTopics) await this.#checkFormerTopics(offsets, missing, formerChangelogs)
     this.history.check(
       offsets.filter(({ topic }) => this.sources.includes(topic)),
       missing,
       this.resetAdvice,
+      addsTopics ? await this.#leftBehind(offsets, missing, formerChangelogs) : undefined,
     )
     if (addsTopics)
       for (const { name } of missing.flatMap((topic) => this.changelogs.get(topic) ?? []))
@@ -345,25 +345,22 @@ export class Topics {
   }
 
   /** An application that has processed records does not read them again. So a store with a new changelog lacks them for good. */
-  async #checkFormerTopics(
+  async #leftBehind(
     offsets: readonly GroupOffset[],
     missing: readonly string[],
     formerChangelogs: readonly string[],
-  ): Promise<void> {
-    const again = this.resetAdvice
+  ): Promise<string | undefined> {
     const lost = missing.find((topic) => formerChangelogs.includes(topic))
     if (lost !== undefined)
       throw new StreamsError(
-        `Topic ${lost} was deleted, and it had the state of store ${this.changelogs.get(lost)!.name}. To continue with an empty store, give the store a new name. ${again}`,
+        `Topic ${lost} was deleted, and it had the state of store ${this.changelogs.get(lost)!.name}. To continue with an empty store, give the store a new name. ${this.resetAdvice}`,
       )
     const unused: string[] = []
     for (const topic of await this.#unusedTopics())
       if (!missing.includes(topic) && (await this.#hasUnread(topic, offsets))) unused.push(topic)
     const stores = missing.flatMap((topic) => this.changelogs.get(topic)?.name ?? [])
-    if (unused.length > 0)
-      throw new StreamsError(
-        `The topology has changed. ${stores.length > 0 ? `Store ${stores.join(', ')}` : `Topic ${missing.join(', ')}`} would start empty, and nothing would read ${unused.join(', ')}. To keep a changelog, give its store the name in that topic.${joinAdvice(unused)} To empty a repartition topic, let the former topology catch up. To drop their records, delete these topics. ${again}`,
-      )
+    if (unused.length === 0) return undefined
+    return `${stores.length > 0 ? `Store ${stores.join(', ')}` : `Topic ${missing.join(', ')}`} would start empty, and nothing would read ${unused.join(', ')}. To keep a changelog, give its store the name in that topic.${joinAdvice(unused)} To empty a repartition topic, let the former topology catch up.`
   }
 
   /** The topics of application shop-v2 look like topics of application shop. */

@@ -42,3 +42,10 @@ export function lineagesOf(nodes: readonly GraphNode[]): (store: StorePlan) => L
 export function hashOf(parts: readonly unknown[]): string {
   return createHash('sha256').update(JSON.stringify(parts)).digest('base64url')
 }
+
+/** A short hash for an operator to put into a setting. */
+export function tokenOf(parts: readonly unknown[]): string {
+  return hashOf(parts)
+    .replaceAll(/[^a-z]/g, '')
+    .slice(0, 8)
+}

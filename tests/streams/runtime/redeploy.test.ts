@@ -50,7 +50,45 @@ test('a new step before a store needs its own token once, and other steps need n
   await deploy(filtered, accepting(refusal))
   expect(scene.warnings.at(-1)).toMatch('continues because of accept.topology.change')
   await deploy(filtered)
-  expect(await scene.failureOf(accepting(refusal), ofStream(count))).toMatch('other steps')
+  const third = ofStream((stream) => count(stream.mapValues(String)))
+  expect(await scene.failureOf(accepting(refusal), third)).toMatch('other steps')
+})
+
+test('both topologies of an accepted change start without a token, during the deploy and after it', async () => {
+  const [v1, v2] = [ofStream(count), ofStream((stream) => count(stream.filter(Boolean)))]
+  await deploy(v1)
+  const running = await scene.start(accepting(await scene.failureOf({}, v2)), v2)
+  await (await scene.start({}, v1)).close()
+  await running.close()
+  await deploy(v2)
+  scene.warnings = []
+  for (const topology of [v1, v1, v2, v2]) await deploy(topology)
+  expect(scene.warnings).toEqual(Array(2).fill(expect.stringContaining('as in a rollback')))
+  expect((await scene.start({}, v1)).store('counts').get('k')).toBe(6)
+})
+
+test('a store that has got another input can go back to its former one', async () => {
+  const other = await scene.topic('other')
+  const [v1, v2] = [0, 1].map((index) => built((b) => count([b.stream(input), b.stream(other)][index]!))) as [
+    Topology,
+    Topology,
+  ]
+  await deploy(v1)
+  await scene.write(other, [{ key: 'k', value: 'v' }])
+  await deploy(v2, accepting(await scene.failureOf({}, v2)))
+  await deploy(v2)
+  await deploy(v1)
+  expect(scene.warnings.at(-1)).toMatch('as in a rollback')
+})
+
+test('a store replaces another one with a token, and the former changelog stays', async () => {
+  await deploy(ofStream(count))
+  const replaced = ofStream((stream) => count(stream, 'other'))
+  await deploy(replaced, accepting(await scene.failureOf({}, replaced)))
+  scene.warnings = []
+  await deploy(replaced)
+  expect(scene.warnings).toEqual([])
+  expect(await scene.read(`${scene.name}-counts-changelog`, 1)).toHaveLength(1)
 })
 
 test('a new sum over a table that has rows is refused, and so is a new filter before it', async () => {
