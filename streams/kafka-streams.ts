@@ -196,7 +196,7 @@ export class KafkaStreams {
       await around.schemas.open()
       if (settings.maxIdleMs >= 0)
         for (const { order } of topology.subtopologies)
-          order.warnings.forEach((warning) => settings.warn(warning))
+          order.warnings.forEach((warning) => settings.warnUntilAccepted(warning))
       const offsets = await listGroupOffsets(cluster, settings.applicationId)
       const own = offsets.filter(({ topic }) => around.topics.sources.includes(topic))
       const inherited = withFormerOrder(withFormerDefault(settings, topology, offsets), topology, own)

@@ -9,7 +9,7 @@ export const CAPTURED_TOPIC_OPTIONS = ['cleanup.policy=compact,delete', ...KEEP_
 
 /** How a captured topic becomes equal to its table again. */
 export function refillAdvice(table = 'SCHEMA.TABLE'): string {
-  return `To fill the topic again, empty the copies, and call POST /connectors/NAME/snapshot?table=${table}&emptied=true on a Connect worker.`
+  return `To fill the topic again, empty the copies, and call POST /connectors/NAME/snapshot?table=${table}&emptied=true on a Connect worker. That deletes all earlier records of the topic, for all its consumers.`
 }
 
 /** Debezium's topics have the name PREFIX.SCHEMA.TABLE, unless a transform renames them. */
@@ -17,6 +17,12 @@ export function tableOfTopic(topic: string): string | undefined {
   return /\.([^.]+\.[^.]+)$/.exec(topic)?.[1]
 }
 
+/** Compaction is left to the operator, because other consumers may need the earlier versions of rows. */
 export function keepAdvice(bootstrap: string, topic: string): string {
-  return `To keep all rows of a table from now on, type: kafka-configs --bootstrap-server ${bootstrap} --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],${KEEP_ROWS.join()}'`
+  return `To keep all rows from now on, turn retention off. A topic without compaction then grows without limit: kafka-configs --bootstrap-server ${bootstrap} --alter --topic ${topic} --add-config retention.ms=-1,retention.bytes=-1`
+}
+
+/** How a captured topic gets back the rows that retention has deleted. This deletes nothing. */
+export function snapshotAdvice(bootstrap: string, topic: string): string {
+  return `${keepAdvice(bootstrap, topic)}\nTo write the missing rows again, call POST /connectors/NAME/snapshot?table=${tableOfTopic(topic) ?? 'SCHEMA.TABLE'} on a Connect worker.`
 }

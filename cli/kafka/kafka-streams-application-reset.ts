@@ -54,7 +54,7 @@ export const tool = defineTool({
     await deleteInternalTopics(session, internalTopics)
     terminal.log(
       'WARN',
-      'A reset does not change the output topics, and a replay does not delete former results. Before you start the application, empty its output topics and the tables of their sinks.',
+      'A reset does not change the output topics, and a replay does not delete former results. If those must go, let the application write to new topics, or empty its output topics and the tables of their sinks before you start it. Emptying also deletes what others have written there, and results that the inputs no longer give.',
     )
     return foundAll ? 0 : 1
   },

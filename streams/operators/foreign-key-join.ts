@@ -239,6 +239,7 @@ function compareKeys(context: NodeContext, own: Side, foreign: Side, from: Side,
   if (wanted !== present && ![wanted, present].includes('undefined'))
     context.warn(
       `looks for the foreign key ${shown(own.sampleKey)} in a table with keys such as ${shown(foreign.sampleKey)}. Keys of different types never match, so let the function by return the table's type. Read Debezium's events with captured().`,
+      `${wanted} ${present}`,
     )
 }
 

@@ -96,7 +96,7 @@ export function aggregateChanges({ flow, name: groupName }: Grouping, fold: Fold
         hasWarned = adds !== subtracts
         if (hasWarned)
           context.warn(
-            `got a row that it can ${adds ? 'add, but not subtract' : 'subtract, but not add'}, so a change of that row makes the sum in store ${layout.name} wrong. Check rows in or before groupBy(), and reset the application.`,
+            `got a row that it can ${adds ? 'add, but not subtract' : 'subtract, but not add'}, so a change of that row makes the sum in store ${layout.name} wrong. Check rows in or before groupBy(). If a sum is wrong already, reset the application, which deletes its state and reads the inputs again.`,
           )
       }
       const sum = sumAfter(context, change, sumWith, checkBothFail)

@@ -51,7 +51,7 @@ export class CapturedInput implements TopicPartition {
     const { topics } = this.#around
     if (topics.countOf(this.topic) !== this.#partitions)
       throw new StreamsError(
-        `Topic ${this.topic} has got more partitions, so the changes of a row are no longer in order. ${refillAdvice(tableOfTopic(this.topic))} ${topics.resetAdvice}`,
+        `Topic ${this.topic} has got more partitions, so the changes of a row may no longer be in order. ${this.#confirmAdvice('the application had read all changes before that')}${refillAdvice(tableOfTopic(this.topic))} ${topics.resetAdvice}`,
       )
     this.#skipTo(offset)
     if (waiting === undefined && lag === 0) this.#currentMs = Date.now()
@@ -66,6 +66,12 @@ export class CapturedInput implements TopicPartition {
     ]
   }
 
+  /** It names only the partitions that the table knows, because new ones have no offset to keep. */
+  #confirmAdvice(condition: string): string {
+    const partitions = Array.from({ length: this.#partitions }, (_, partition) => partition)
+    return this.#around.topics.confirmAdvice(condition, `${this.topic}:${partitions.join()}`)
+  }
+
   /** A skipped offset may have been a tombstone. That does no harm before the table's first record. */
   #skipTo(offset: number): void {
     if (offset <= this.#nextOffset) return
@@ -73,9 +79,8 @@ export class CapturedInput implements TopicPartition {
     // With a tiny delete.retention.ms, even a task that keeps up would never get through.
     const limitMs = Math.max(this.#tombstonesMs, this.#currentMs < this.#startedMs ? 0 : MINUTE_MS)
     if (behindMs > limitMs && this.#nextOffset > this.firstOffset) {
-      const { settings, topics } = this.#around
       throw new StreamsError(
-        `The table of topic ${this.topic} may have missed deletes in partition ${this.partition}. It has been behind since ${timeText(this.#currentMs)}, and compaction keeps tombstones only for the topic's delete.retention.ms of ${this.#tombstonesMs}. ${topics.resetAdvice}\nTo continue instead, and perhaps keep deleted rows: kafka-configs --bootstrap-server ${settings.cluster.bootstrap[0]} --alter --topic ${this.topic} --add-config delete.retention.ms=${2 * behindMs + 1440 * MINUTE_MS}`,
+        `The table of topic ${this.topic} may have missed deletes in partition ${this.partition}. It has been behind since ${timeText(this.#currentMs)}, and compaction keeps tombstones only for the topic's delete.retention.ms of ${this.#tombstonesMs}. Transactions leave such gaps too. ${this.#confirmAdvice('no row was deleted since then')}${this.#around.topics.resetAdvice}`,
       )
     }
     this.#nextOffset = offset

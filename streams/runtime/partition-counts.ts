@@ -31,7 +31,7 @@ export function partitionCounts(
   const need = (topic: string, count: number, why: string): void => {
     if ((counts.get(topic) ?? count) !== count)
       throw new StreamsError(
-        `Topic ${topic} has ${counts.get(topic)} partitions, and needs ${count}, because ${why}. Keys would not find their state. ${resetAdvice}`,
+        `Topic ${topic} has ${counts.get(topic)} partitions, and needs ${count}, because ${why}. Keys would not find their state. To leave this state as it is and compute a new one, choose another application.id. ${resetAdvice}`,
       )
     counts.set(topic, count)
   }

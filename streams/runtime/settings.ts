@@ -15,6 +15,7 @@ import {
 import { nearestKey } from '../../common/properties/nearest-key.ts'
 import { DEFAULT_MEMORY_BYTES } from '../state/memory.ts'
 import type { OnError } from '../tasks/bad-records.ts'
+import { tokenOf } from '../topology/lineage.ts'
 import { sourcesOf, type Topology } from '../topology/plan.ts'
 
 type Whole = number | `${number}`
@@ -42,6 +43,8 @@ export interface StreamsConfig {
   readonly 'max.timestamp.ahead.ms'?: Whole
   /** The token from a refusal of a changed topology. With it, the stores go on with the state that they have. */
   readonly 'accept.topology.change'?: string
+  /** The tokens of the warnings that you have checked, with commas between them. These warnings end. */
+  readonly 'accept.warnings'?: string
   /** HOST:PORT at which this process answers queries over HTTP. */
   readonly 'query.listener'?: string
   /** The bearer token of queries. A listener beyond loopback needs one. */
@@ -176,6 +179,7 @@ export async function settingsOf(config: StreamsConfig, topology: Topology) {
     },
     onError,
     warn,
+    warnUntilAccepted: warnerWithout(own.text('accept.warnings'), warn),
     onRestore:
       onRestore ??
       ((progress: RestoreProgress) => void (progress.elapsedMs >= 1000 && say(progressText(progress)))),
@@ -197,6 +201,17 @@ export async function settingsOf(config: StreamsConfig, topology: Topology) {
       'window.quiet.ms needs watermarks, and max.task.idle.ms=-1 turns them off. Remove one of the two.',
     )
   return settings
+}
+
+/** For warnings that would return at each start. `subject` identifies one whose text varies. */
+function warnerWithout(accepted: string | undefined, warn: (message: string) => void) {
+  const silent = new Set(accepted?.match(/\w+/g))
+  return (message: string, subject = message): void => {
+    const token = tokenOf([subject])
+    if (!silent.has(token))
+      warn(`${message}\nIf all is well, add ${token} to accept.warnings to end this warning.`)
+    silent.add(token)
+  }
 }
 
 function consumerOf(properties: ClientProperties, isExactlyOnce: boolean): ConsumerOptions {

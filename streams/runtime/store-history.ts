@@ -9,7 +9,13 @@
  */
 import type { GroupOffset, PartitionOffset } from '../../client/api.ts'
 import { StreamsError } from '../errors.ts'
-import { decodeMetadata, NO_LASTING_STATE, type OffsetMetadata, STEPS } from '../tasks/offset-metadata.ts'
+import {
+  BEGAN_AT,
+  decodeMetadata,
+  NO_LASTING_STATE,
+  type OffsetMetadata,
+  STEPS,
+} from '../tasks/offset-metadata.ts'
 import { hashOf, tokenOf } from '../topology/lineage.ts'
 import { changelogName, type StorePlan, topicName, type TopicPlan, type Topology } from '../topology/plan.ts'
 import type { Settings } from './settings.ts'
@@ -34,12 +40,18 @@ export class StoreHistory {
   readonly #stores: readonly Store[]
   readonly #settings: Settings
   readonly #topicIds: ReadonlyMap<string, string>
-  readonly #topicsWithoutRoom = new Set<string>()
+  readonly #keepsState: () => boolean
 
-  constructor({ subtopologies }: Topology, settings: Settings, topicIds: ReadonlyMap<string, string>) {
+  constructor(
+    { subtopologies }: Topology,
+    settings: Settings,
+    topicIds: ReadonlyMap<string, string>,
+    keepsState = () => true,
+  ) {
     const nameOf = (topic: TopicPlan) => topicName(settings.applicationId, topic)
     this.#settings = settings
     this.#topicIds = topicIds
+    this.#keepsState = keepsState
     this.#stores = subtopologies
       .flatMap(({ lineages }) => [...lineages])
       .map(([plan, { topics, wholeTopics, fingerprint }]) => ({
@@ -96,11 +108,15 @@ export class StoreHistory {
     }
     const absent = [...entries].filter(([, [steps]]) => steps !== DETACHED).slice(0, MAX_ABSENT_STORES)
     const isTransient = this.#stores.length > 0 && fed.every(({ plan }) => plan.timeOf !== undefined)
+    const marks = decodeMetadata(start.metadata ?? '')?.marks
+    const isNew = start.metadata === undefined || (marks === undefined && !this.#keepsState())
+    const beganAt = isNew ? start.offset : new Map(marks).get(BEGAN_AT)
     return (offset, hasProcessed) => {
       const listed = own + absent.map(([id, [steps]]) => id + (hasProcessed ? MISSED : steps)).join('')
       return [
         [STEPS + listed, listed + changed === '' ? -1 : offset],
         [CHANGED + changed, changed === '' ? -1 : offset],
+        [BEGAN_AT, beganAt || -1],
         [NO_LASTING_STATE, isTransient ? offset : -1],
       ]
     }
@@ -108,10 +124,8 @@ export class StoreHistory {
 
   /** The topic's offsets are committed without these marks. */
   reportNoRoom(topic: string): void {
-    if (this.#topicsWithoutRoom.has(topic)) return
-    this.#topicsWithoutRoom.add(topic)
-    this.#settings.warn(
-      `Topic ${topic} feeds too many stores to list them in the metadata of its offsets. So the next deploy cannot notice changed steps, or a store that returns. Reset the application after such a change.`,
+    this.#settings.warnUntilAccepted(
+      `Topic ${topic} feeds too many stores to list them in the metadata of its offsets. So the next deploy cannot notice changed steps, or a store that returns. Such a change would mix old and new results.`,
     )
   }
 

@@ -61,7 +61,7 @@ export class TableBacklog {
       )
     if (this.#needsDeletes && behindMs > deleteRetentionMs)
       this.#warn(
-        `The table of topic ${this.#topic} may have missed deletes, because it is behind by more than the topic's delete.retention.ms of ${deleteRetentionMs}. ${topics.resetAdvice}`,
+        `The table of topic ${this.#topic} may have missed deletes, because it is behind by more than the topic's delete.retention.ms of ${deleteRetentionMs}. If no row was deleted meanwhile, no action is needed. Otherwise write the tombstones again, or reset. ${topics.resetAdvice}`,
       )
   }
 }

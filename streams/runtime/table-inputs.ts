@@ -2,7 +2,7 @@
 import type { Cleanup } from '../../client/admin/cleanup.ts'
 import { EARLIEST, listOffsets, type PartitionOffset, type TopicPartition } from '../../client/api.ts'
 import { StreamsError } from '../errors.ts'
-import { keepAdvice, refillAdvice, tableOfTopic } from '../reset-advice.ts'
+import { snapshotAdvice } from '../reset-advice.ts'
 import { decodeMetadata } from '../tasks/offset-metadata.ts'
 import type { Task } from '../tasks/task.ts'
 import { CapturedInput } from './captured-input.ts'
@@ -25,7 +25,8 @@ export class TableInputs {
     for (const start of all) {
       const { topic, offset, metadata = '' } = start
       const kind = topics.tables.get(topic)
-      const beginsLate = offset > 0 && decodeMetadata(metadata) === undefined
+      const continues = topics.keepsState && start.metadata !== undefined
+      const beginsLate = offset > 0 && decodeMetadata(metadata) === undefined && !continues
       if (kind !== 'captured' && !(kind === 'plain' && beginsLate)) continue
       const [first] = (await this.#firstOffsets([start])) as [number]
       const cleanup = await cleanupOf(cluster, topic)
@@ -33,14 +34,14 @@ export class TableInputs {
       if (kind === 'plain') continue
       if (beginsLate && first > 0 && cleanup?.hasRetention === false)
         this.#warn(
-          `The table of topic ${topic} is built without the topic's deleted records. That is right after a snapshot with emptied=true. If you have only turned retention off, it lacks rows. ${refillAdvice(tableOfTopic(topic))}`,
+          `The table of topic ${topic} is built without the topic's deleted records. That is right after a snapshot. If you have only turned retention off, it lacks rows until the connector takes one.`,
         )
       if (beginsLate && offset > first)
         this.#warn(
-          `The table of topic ${topic} does not start at the topic's first record, so it may lack rows. ${topics.resetAdvice}`,
+          `The table of topic ${topic} does not start at the topic's first record, so it may lack rows until the connector takes a snapshot.`,
         )
       if (cleanup === undefined)
-        this.#warn(
+        settings.warnUntilAccepted(
           `The application may not read the settings of topic ${topic}, so it cannot tell whether its table has missed deletes. Allow that: kafka-acls --bootstrap-server ${settings.cluster.bootstrap[0]} --add --allow-principal User:NAME --operation DescribeConfigs --topic ${topic}`,
         )
       const input = new CapturedInput(this.#around, start, first, cleanup?.deleteRetentionMs ?? Infinity)
@@ -74,7 +75,7 @@ export class TableInputs {
     const { cluster, topics } = this.#around
     if ((await cleanupOf(cluster, topic))?.hasRetention === false) return this.#emptied(topic)
     return new StreamsError(
-      `Topic ${topic} has lost changes that the application had not read, so its table is outdated. ${this.#cure(topic)} ${topics.resetAdvice}`,
+      `Topic ${topic} has lost changes that the application had not read, so its table may be outdated. ${this.#cure(topic)}\n${topics.confirmAdvice('none of the lost changes was a delete', topic)}${topics.resetAdvice}`,
     )
   }
 
@@ -86,14 +87,15 @@ export class TableInputs {
     if (cleanup?.hasRetention === false) throw this.#emptied(input.topic)
     if (cleanup === undefined)
       this.#warn(
-        `Topic ${input.topic} has lost its first records. If it was emptied, its table still has the former rows. ${topics.resetAdvice}`,
+        `Topic ${input.topic} has lost its first records. After retention, no action is needed. If it was emptied, its table still has the former rows. ${topics.resetAdvice}`,
       )
     input.firstOffset = first
   }
 
   #emptied(topic: string): StreamsError {
+    const { topics } = this.#around
     return new StreamsError(
-      `Topic ${topic} was emptied, and its table still has the former rows. If you have only turned its retention off, first let the connector take a snapshot. ${this.#around.topics.resetAdvice}`,
+      `Topic ${topic} was emptied, or has lost its first records. Its table still has the former rows. ${topics.confirmAdvice('the application had read those records, and no row is gone without a delete', topic)}Otherwise let the connector take a snapshot, unless it has just done so, and reset. ${topics.resetAdvice}`,
     )
   }
 
@@ -103,15 +105,15 @@ export class TableInputs {
     const problem = `Topic ${topic} has lost its beginning, so its table lacks the rows that have not been written since.`
     if (topics.tables.get(topic) === 'plain' || metadata !== undefined || cleanup === undefined)
       return this.#warn(
-        `${problem} To keep all rows, compact the topic, turn its retention off, and write the rows again.`,
+        `${problem} If it needs them, turn the topic's retention off, and write the rows again.`,
       )
     throw new StreamsError(
-      `${problem} ${this.#cure(topic)} Then start again.\nTo continue without these rows instead: ${topics.resetCommand} --accept-data-loss`,
+      `${problem} ${this.#cure(topic)} Then start again.\n${topics.confirmAdvice('the table does not need these rows', topic, '--to-earliest')}`.trimEnd(),
     )
   }
 
   #cure(topic: string): string {
-    return `${keepAdvice(this.#around.settings.cluster.bootstrap[0]!, topic)}\n${refillAdvice(tableOfTopic(topic))}`
+    return snapshotAdvice(this.#around.settings.cluster.bootstrap[0]!, topic)
   }
 
   async #firstOffsets(partitions: readonly TopicPartition[]): Promise<number[]> {

@@ -95,6 +95,7 @@ export class TaskSet {
       closesQuiet: settings.quietMs !== undefined,
       maxAheadMs: settings.maxAheadMs,
       badRecords,
+      warn: settings.warnUntilAccepted,
       placements: new Map(),
       maxRecordBytes: writer.producer.settings.maxRequestBytes - RECORD_OVERHEAD_BYTES,
       globals: new TaskState(

@@ -46,6 +46,8 @@ export class Topics {
   readonly history: StoreHistory
   /** When a broker last answered. `check` asks each second. */
   heardAtMs = performance.now()
+  /** Whether the stores had records at the start, although an input had no offset of a task. */
+  keepsState = false
   readonly #globals: readonly string[]
   readonly #outputs: readonly string[]
   readonly #cluster: Cluster
@@ -78,7 +80,7 @@ export class Topics {
           node.kind === 'source' && node.table ? [[node.topics[0]!.name, node.table]] : [],
         ),
     )
-    this.history = new StoreHistory(topology, settings, this.#ids)
+    this.history = new StoreHistory(topology, settings, this.#ids, () => this.keepsState)
     this.#globals = globalTables.map(({ source }) => source.topics[0]!.name)
     const outputs = subtopologies
       .flatMap(sinksOf)
@@ -89,13 +91,19 @@ export class Topics {
   }
 
   get resetAdvice(): string {
-    return `To compute the state again, stop all processes and type: ${this.resetCommand}`
-  }
-
-  get resetCommand(): string {
     const { applicationId, cluster } = this.#settings
     const inputs = this.sources.filter((topic) => !this.repartitions.includes(topic))
-    return `kafka-streams-application-reset --bootstrap-server ${cluster.bootstrap[0]} --application-id ${applicationId} --input-topics ${inputs.join()}`
+    return `A reset deletes the state, and computes it again from the records that the inputs still have. For that, stop all processes and type: kafka-streams-application-reset --bootstrap-server ${cluster.bootstrap[0]} --application-id ${applicationId} --input-topics ${inputs.join()}`
+  }
+
+  /** An offset that a tool has set has no marks. So the checks of a captured table begin anew there, in each release. */
+  confirmAdvice(condition: string, partitions: string, to = '--shift-by 0'): string {
+    return `If ${condition}, keep the state: stop all processes, and type: ${this.#offsetsCommand([partitions], to)}\n`
+  }
+
+  #offsetsCommand(topics: readonly string[], to: string): string {
+    const { applicationId, cluster } = this.#settings
+    return `kafka-consumer-groups --bootstrap-server ${cluster.bootstrap[0]} --group ${applicationId} --reset-offsets --execute ${topics.map((topic) => `--topic ${topic}`).join(' ')} ${to}`
   }
 
   idOf(topic: string): string {
@@ -176,7 +184,7 @@ export class Topics {
     const oldestMs = (marks.get(`${plan.name}:latest`) ?? Infinity) - (plan.retentionMs ?? 0)
     if (position.cutAtMs !== undefined && keptMs >= 0 && oldestMs < position.cutAtMs - keptMs)
       throw new StreamsError(
-        `The retention of topic ${topic} has deleted records of partition ${partition} that open windows of store ${plan.name} may need. Their results could be too low. ${this.resetAdvice}\nTo continue with the rest instead: kafka-configs --bootstrap-server ${this.#settings.cluster.bootstrap[0]} --alter --topic ${topic} --add-config retention.ms=-1`,
+        `The retention of topic ${topic} has deleted records of partition ${partition} that open windows of store ${plan.name} may need. Their results could be too low. To continue with the rest: kafka-configs --bootstrap-server ${this.#settings.cluster.bootstrap[0]} --alter --topic ${topic} --add-config retention.ms=-1\n${this.resetAdvice}`,
       )
     position.cutAtMs = undefined
   }
@@ -261,14 +269,14 @@ export class Topics {
       const rows = topicName(this.#settings.applicationId, rowsTopicOf(topic))
       if (offsetsOf(topic).length === 0 && this.#historyOf(offsetsOf(rows)).length > 0)
         throw new StreamsError(
-          `Topic ${topic} was created again, and its table still has the former rows. ${this.resetAdvice}`,
+          `Topic ${topic} was created again, or its offsets have expired. Its table still has the former rows. ${this.confirmAdvice('no row is gone without a delete in the topic, and the table may read the topic again', topic, '--to-earliest')}${this.resetAdvice}`,
         )
     }
   }
 
   /** Kafka forgets the offsets of a group that has been away for seven days. The stores would then count their inputs twice. */
   async #checkOffsets(offsets: readonly GroupOffset[], missing: readonly string[]): Promise<void> {
-    const { applicationId, warn, cluster } = this.#settings
+    const { applicationId, warn } = this.#settings
     const moved = this.sources.filter((topic) => {
       const own = offsets.filter((one) => one.topic === topic)
       return (
@@ -281,28 +289,19 @@ export class Topics {
       !(await this.#hasRecord([...this.changelogs.keys()].filter((topic) => !missing.includes(topic))))
     )
       return
+    this.keepsState = true
     // Another new process may have begun meanwhile.
     const now = await listGroupOffsets(this.#cluster, applicationId)
     if (now.length > offsets.length) return
     if (now.length > 0)
       return warn(
-        `The offsets of ${moved.join(', ')} are new or were moved, and the stores keep their state. A record that is read again counts again, or is late. ${this.resetAdvice}`,
+        `The offsets of ${moved.join(', ')} are new or were moved, and the stores keep their state. A record that is read again counts again, or is late. If you meant that, no action is needed. ${this.resetAdvice}`,
       )
-    const reset = (topics: readonly string[], to: string): string[] =>
-      topics.length === 0
-        ? []
-        : [
-            `kafka-consumer-groups --bootstrap-server ${cluster.bootstrap[0]} --group ${applicationId} --reset-offsets --execute ${topics.map((topic) => `--topic ${topic}`).join(' ')} ${to}`,
-          ]
-    const commands = [
-      ...reset(
-        this.sources.filter((topic) => !this.repartitions.includes(topic)),
-        '--to-datetime TIME',
-      ),
-      ...reset(this.repartitions, '--to-latest'),
-    ]
+    const inputs = this.sources.filter((topic) => !this.repartitions.includes(topic))
+    const commands = [this.#offsetsCommand(inputs, '--to-datetime TIME')]
+    if (this.repartitions.length > 0) commands.push(this.#offsetsCommand(this.repartitions, '--to-latest'))
     throw new StreamsError(
-      `Group ${applicationId} has no offsets, but its stores have state. The offsets have expired or were deleted, so records would count twice. ${this.resetAdvice}\nTo keep the state instead, and continue from the TIME of the last stop: ${commands.join('; ')}`,
+      `Group ${applicationId} has no offsets, but its stores have state. The offsets have expired or were deleted, so records would count twice. To keep the state, and continue from the TIME of the last stop: ${commands.join('; ')}\n${this.resetAdvice}`,
     )
   }
 

@@ -20,6 +20,8 @@ const VERSION = 2
 export const STEPS = '@steps:'
 /** Tells the reset tool that an input fills no store, apart from windows and timers. Its value is the offset. */
 export const NO_LASTING_STATE = '@transient'
+/** Tells the reset tool that no record before this offset has reached the state. */
+export const BEGAN_AT = '@began'
 /** Only the input of a captured table has this mark. Its value is the first offset that the table knows of. */
 export const CAPTURED_FROM = '@first'
 

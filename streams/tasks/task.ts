@@ -529,7 +529,8 @@ export class Task implements StoreOwner {
         else this.#dropLate(why, name)
       },
       countUnmatched: () => void host.badRecords.countUnmatched(name),
-      warn: (message) => host.badRecords.warn(`Step ${name} ${message}`),
+      warn: (message, subject = message) =>
+        (host.warn ?? ((text) => host.badRecords.warn(text)))(`Step ${name} ${message}`, name + subject),
       skipsFailures: host.badRecords.skipsFailures,
       fail: (error) => this.#fail(`Step ${name}`, error),
       defer: (portion) => void this.#deferred.set(portion, this.#turnMs),

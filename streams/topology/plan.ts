@@ -143,8 +143,8 @@ export interface NodeContext {
   drop(why: DropReason | 'unmatched'): void
   /** Counts a record that a left join passes on without a partner. */
   countUnmatched(): void
-  /** The message follows the name of the step. */
-  warn(message: string): void
+  /** The message follows the name of the step. If its text varies, `subject` says what the operator accepts with its token. */
+  warn(message: string, subject?: string): void
   /** Whether `onError` lets the application go on. */
   readonly skipsFailures: boolean
   /** Follows `onError` as if the step had thrown. If it returns, the step may go on. */

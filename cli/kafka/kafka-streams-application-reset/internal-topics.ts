@@ -28,7 +28,7 @@ export async function topicsToDelete(session: Session): Promise<string[]> {
   return (specified.length > 0 ? specified : fitting).filter((topic) => {
     const owner = longerIds.find((id) => isInternalTo(id, topic))
     if (owner === undefined) return true
-    const reason = `The topic ${topic} stays, because its name also fits the group ${owner}. If it belongs to ${applicationId}, delete it with kafka-topics --delete.`
+    const reason = `The topic ${topic} stays, because its name also fits the group ${owner}. If it belongs to ${owner}, leave it, because that application would lose its records. If it belongs to ${applicationId}, delete it with kafka-topics --delete.`
     if (specified.length > 0) throw invalidTopic(reason)
     terminal.log('WARN', reason)
     return false

@@ -1,9 +1,14 @@
 /** Once retention has deleted records of an input, the changelogs have the only copy of their effects. */
 import { listGroupOffsets } from '../../../client/admin/groups.ts'
 import { EARLIEST, LATEST } from '../../../client/admin/offsets.ts'
-import { keepAdvice, refillAdvice, tableOfTopic } from '../../../streams/reset-advice.ts'
+import { keepAdvice, refillAdvice, snapshotAdvice, tableOfTopic } from '../../../streams/reset-advice.ts'
 import { cleanupOf } from '../../../streams/runtime/cleanup.ts'
-import { CAPTURED_FROM, decodeMetadata, NO_LASTING_STATE } from '../../../streams/tasks/offset-metadata.ts'
+import {
+  BEGAN_AT,
+  CAPTURED_FROM,
+  decodeMetadata,
+  NO_LASTING_STATE,
+} from '../../../streams/tasks/offset-metadata.ts'
 import { ToolError } from '../../failures.ts'
 import { allPartitions, offsetsAt } from '../kafka-consumer-groups/positions.ts'
 import { SCENARIOS, type Session, topicsOf } from './options.ts'
@@ -26,24 +31,30 @@ export async function checkInputs(session: Session, internalTopics: readonly str
   const needed = isFromBeginning && !given.has('accept-data-loss') ? await feedingState(session, lost) : []
   if (needed.length > 0 && (await hasLastingState(session, internalTopics)))
     throw new ToolError(
-      `${needed.map(lossIn).join(' ')} The remaining records cannot rebuild the application's state, so nothing was reset or deleted.`,
+      `${needed.map(lossIn).join(' ')} The application's state may have the only copy of those records' effects, so nothing was reset or deleted.`,
       'java.lang.IllegalStateException',
       await adviceFor(session, needed),
     )
   for (const topic of lost) terminal.log('WARN', `${lossIn(topic)} The new results will lack those records.`)
 }
 
-/** Compaction would delete the events of a stream, so only a topic that is known to hold a table gets that advice. */
+/** Only the rows of a table can be written again. */
 async function adviceFor({ cluster, applicationId }: Session, topics: readonly string[]): Promise<string> {
   const captured = (await listGroupOffsets(cluster, applicationId)).filter(({ metadata }) =>
     decodeMetadata(metadata)?.marks.some(([name]) => name === CAPTURED_FROM),
   )
-  const lines: string[] = []
+  const bootstrap = cluster.settings.bootstrap[0]!
+  const lines = ['To keep the state, start the application without a reset.']
   for (const topic of topics)
-    if (captured.some((one) => one.topic === topic) || (await cleanupOf(cluster, topic))?.isCompacted)
+    if (captured.some((one) => one.topic === topic))
       lines.push(
-        keepAdvice(cluster.settings.bootstrap[0]!, topic),
-        `${refillAdvice(tableOfTopic(topic))} If no connector writes the topic, let its producer write all rows again. Then repeat this command.`,
+        `${snapshotAdvice(bootstrap, topic)} Then repeat this command.`,
+        `That is enough, unless the topic has rows that the table has lost, or records that stop the application. ${refillAdvice(tableOfTopic(topic))}`,
+      )
+    else if ((await cleanupOf(cluster, topic))?.isCompacted)
+      lines.push(
+        keepAdvice(bootstrap, topic),
+        'Let its producer write all rows again. Then repeat this command.',
       )
   lines.push(
     'To rebuild the state from the remaining records, add --accept-data-loss. The results will lack the deleted records.',
@@ -61,15 +72,26 @@ async function isAboveZero({ cluster }: Session, topic: string, timestamp: numbe
   )
 }
 
-/** Java and earlier releases do not say which inputs fill their stores, so all of theirs count. */
+/** Java and earlier releases do not say which inputs fill their stores, or from which offset, so all of theirs count. */
 async function feedingState(
   { cluster, applicationId }: Session,
   topics: readonly string[],
 ): Promise<string[]> {
-  const harmless = (await listGroupOffsets(cluster, applicationId)).filter(({ offset, metadata }) =>
-    decodeMetadata(metadata)?.marks.some(([name, value]) => name === NO_LASTING_STATE && value === offset),
-  )
-  return topics.filter((topic) => !harmless.some((one) => one.topic === topic))
+  const offsets = await listGroupOffsets(cluster, applicationId)
+  const partitions = await allPartitions(cluster, topics)
+  const firsts = await offsetsAt(cluster, partitions, EARLIEST)
+  return topics.filter((topic) => {
+    const own = offsets
+      .filter((one) => one.topic === topic)
+      .map((one) => ({ ...one, marks: new Map(decodeMetadata(one.metadata)?.marks) }))
+    const beganAt = new Map(own.map(({ partition, marks }) => [partition, marks.get(BEGAN_AT)]))
+    return (
+      !own.some(({ offset, marks }) => marks.get(NO_LASTING_STATE) === offset) &&
+      partitions.some(
+        (one, index) => one.topic === topic && firsts[index]! > (beganAt.get(one.partition) ?? 0),
+      )
+    )
+  })
 }
 
 /** The changelogs of windows delete their old records anyway. */

@@ -1,5 +1,12 @@
 /** A captured table equals its topic, or the application says that it does not. */
-import { alterConfigs, createPartitions, deleteRecords, deleteTopics, Producer } from '../../../client/api.ts'
+import {
+  alterConfigs,
+  alterGroupOffsets,
+  createPartitions,
+  deleteRecords,
+  deleteTopics,
+  Producer,
+} from '../../../client/api.ts'
 import { cleanupOf } from '../../../streams/runtime/cleanup.ts'
 import { captured, type KafkaStreams } from '../../../streams/api.ts'
 import { runOurs } from '../../cli/harness/in-process.ts'
@@ -84,13 +91,26 @@ async function copied(topic: string, ...ids: number[]): Promise<KafkaStreams> {
   return streams
 }
 
+/** Runs the advised confirmation. The table then has these rows, and a restart prints no warning. */
+async function confirm(topic: string, problem: string, ...ids: number[]): Promise<void> {
+  const failure = await scene.failureOf({}, copyOf(topic))
+  expect(failure).toMatch(problem)
+  const [, before, command] = /^([^]*?)(kafka-consumer-groups .*)/.exec(failure)!
+  expect(before).not.toMatch(/application-reset|emptied=true/)
+  expect((await runOurs(command!)).code).toBe(0)
+  await (await copied(topic, ...ids)).close()
+  expect(scene.warnings.splice(0)).toHaveLength(1)
+  await (await copied(topic, ...ids)).close()
+  expect(scene.warnings).toEqual([])
+}
+
 test('an emptied topic stops its table, also at the next start, until a reset', async () => {
   const topic = await scene.topic('in', 1, WHOLE)
   await insert(topic, 1, 2)
   const failure = (await copied(topic, 1, 2)).ended.catch(String)
   await cut(topic, 2)
   await insert(topic, 3)
-  const advice = new RegExp(`was emptied.*${resetOf(topic)}$`)
+  const advice = new RegExp(`was emptied.*${resetOf(topic)}$`, 's')
   expect(await failure).toMatch(advice)
   expect(await scene.failureOf({}, copyOf(topic))).toMatch(advice)
   expect(await runOurs(resetOf(topic))).toMatchObject({
@@ -155,6 +175,25 @@ test('a reset advises no compaction for a stream, and its advice keeps all event
   await counted(4)
 })
 
+test('a reset passes if the application began after the deletion, but not if only its offsets were moved there', async () => {
+  const topic = await scene.topic('in')
+  const counts = built((b) => b.stream(topic).groupByKey().count('counts'))
+  async function resetAfterRun(options = ''): Promise<number> {
+    await insert(topic, 1)
+    const streams = await scene.start({}, counts)
+    await waitUntil(() => streams.status().processed > 0, 'a record is counted')
+    await streams.close()
+    return (await runOurs(resetOf(topic) + options)).code
+  }
+  await insert(topic, 1, 1)
+  await cut(topic, 1)
+  for (const options of [' --dry-run', '', ' --dry-run']) expect(await resetAfterRun(options)).toBe(0)
+  await cut(topic, 2)
+  expect(await resetAfterRun()).toBe(1)
+  await alterGroupOffsets(scene.cluster, scene.name, [{ topic, partition: 0, offset: 3 }])
+  expect(await resetAfterRun()).toBe(1)
+})
+
 test('a reset allows the retention of a stream that only looks up a table', async () => {
   const [stream, table, out] = [await scene.topic('in'), await scene.topic('rows'), await scene.topic('out')]
   for (const topic of [table, stream]) await scene.write(topic, [{ key: 'k', value: 'v' }])
@@ -190,24 +229,80 @@ test('a table that was away for longer than its tombstones last stops at a gap i
   await producer.close()
   await insert(topic, 3)
   const failure = await scene.failureOf({}, copyOf(topic))
-  expect(failure).toMatch(new RegExp(`may have missed deletes.*${resetOf(topic)}\n`))
-  await runOurs(/kafka-configs .*/.exec(failure)![0])
-  await copied(topic, 1, 2, 3)
+  expect(failure).toMatch(new RegExp(`may have missed deletes.*\n.*${resetOf(topic)}$`))
+  await confirm(topic, 'may have missed deletes', 1, 2, 3)
 })
 
-test('a topic with more partitions, and one that was created again, stop their table', async () => {
+test('a topic with more partitions, and one that was created again, stop their table until that is confirmed', async () => {
   const topic = await scene.topic('in', 1, WHOLE)
   await insert(topic, 1)
   await (await copied(topic, 1)).close()
   await createPartitions(scene.cluster, [{ name: topic, count: 2 }])
-  expect(await scene.failureOf({}, copyOf(topic))).toMatch('has got more partitions')
+  await scene.write(topic, [{ ...change(2, {}), partition: 1 }])
+  await confirm(topic, 'has got more partitions', 1, 2)
   await deleteTopics(scene.cluster, [topic])
   await scene.topic('in', 1, WHOLE)
-  expect(await scene.failureOf({}, copyOf(topic))).toMatch('was created again')
+  await insert(topic, 3)
+  await confirm(topic, 'was created again', 1, 2, 3)
+})
+
+test.each([
+  ['was emptied', WHOLE, 1, [1, 2, 3]],
+  ['was emptied', WHOLE, 2, [1, 3]],
+  ['has lost changes', {}, 2, [1, 3]],
+])('a table keeps its rows if the operator confirms "%s" (%j, %i)', async (problem, configs, first, ids) => {
+  const topic = await scene.topic('in', 1, configs)
+  await insert(topic, 1)
+  await (await copied(topic, 1)).close()
+  await insert(topic, 2, 3)
+  await cut(topic, first)
+  await confirm(topic, problem, ...ids)
+  await insert(topic, 4)
+  await cut(topic, 4)
+  expect(await scene.failureOf({}, copyOf(topic))).toMatch(problem)
+})
+
+test('a new table on a topic without its beginning starts after a confirmation, or after a snapshot', async () => {
+  const topic = await scene.topic('in')
+  await insert(topic, 1, 2)
+  await cut(topic, 1)
+  await confirm(topic, 'has lost its beginning', 2)
+  scene.name = `whole-${scene.name}`
+  await runOurs(/kafka-configs .*/.exec(await scene.failureOf({}, copyOf(topic)))![0])
+  await insert(topic, 1, 2)
+  await copied(topic, 1, 2)
+  expect(await cleanupOf(scene.cluster, topic)).toMatchObject({ isCompacted: false })
 })
 
 test('the advice for a table without a topic creates one that keeps all rows', async () => {
   const failure = await scene.failureOf({}, copyOf('empty'))
   expect((await runOurs(/kafka-topics .*/.exec(failure)![0])).code).toBe(0)
   expect(await cleanupOf(scene.cluster, 'empty')).toMatchObject({ isCompacted: true, hasRetention: false })
+})
+
+test('the tokens of lasting warnings end them, also if other keys cause them', async () => {
+  const [own, foreign] = [await scene.topic('own', 1, WHOLE), await scene.topic('foreign', 1, WHOLE)]
+  async function warningsFor(id: number, accepted: string): Promise<string[]> {
+    for (const topic of [own, foreign]) await insert(topic, id)
+    const topology = built((b) =>
+      b
+        .table(own, captured({ store: 'own' }))
+        .leftJoin(b.table(foreign, captured({ store: 'foreign' })), () => 1, {
+          by: () => `${id}`,
+          store: 'joined',
+        })
+        .toStream()
+        .groupByKey()
+        .count('updates'),
+    )
+    const streams = await scene.start({ 'accept.warnings': accepted, 'max.task.idle.ms': 0 }, topology)
+    const stores = ['foreign', 'updates'].map((name) => streams.store(name))
+    await waitUntil(() => stores.every((store) => store.get(id) !== undefined), 'both rows are processed')
+    await streams.close()
+    return scene.warnings.splice(0).flatMap((one) => /add (\w+) to accept.warnings/.exec(one)?.[1] ?? [])
+  }
+  const tokens = await warningsFor(1, '')
+  expect(tokens).toHaveLength(2)
+  expect(await warningsFor(2, tokens[0]!)).toEqual([tokens[1]])
+  expect(await warningsFor(3, tokens.join(', '))).toEqual([])
 })
