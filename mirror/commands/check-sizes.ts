@@ -10,8 +10,8 @@ import { formatBytes } from '../../common/units.ts'
 import { counted } from '../../diagnosis/words.ts'
 import { takeBatches } from '../copy/batches.ts'
 import type { Mirror } from '../mirror.ts'
-import { atSource, problem, sourceError } from '../problems.ts'
-import { fetchOne, offsetAt, withLeader } from '../requests.ts'
+import { atSource, isError, problem, sourceError } from '../problems.ts'
+import { fetchOne, type Leadership, offsetAt, withLeader } from '../requests.ts'
 import type { TopicPlan } from '../sync/topics.ts'
 import { logDirsOf } from '../topic-admin.ts'
 import { partitionsOf, type Topic } from '../topics.ts'
@@ -106,10 +106,7 @@ async function samplesOf(
       if (failed.has(topicPartition.topic)) return
       await withLeader(source, topicPartition, async (from) => {
         const [start, end] = await Promise.all([offsetAt(from, EARLIEST), offsetAt(from, LATEST)])
-        const batches = takeBatches(
-          topicPartition,
-          (await fetchOne(from, start, SAMPLE_BYTES, start < end)).records,
-        )
+        const batches = takeBatches(topicPartition, await recordsFrom(from, start, SAMPLE_BYTES, start < end))
         const share =
           (end - start) / ((batches.at(-1)?.lastOffset ?? start) + 1 - (batches[0]?.baseOffset ?? start))
         samples.push({
@@ -140,8 +137,8 @@ async function trialRate(
     bytes < settings.maxBytesPerSecond
   await atOnce(TRIAL.partitions, largest, async (sample) => {
     for (let offset = sample.start; offset < sample.end && goesOn();) {
-      const { records } = await atSource(
-        withLeader(source, sample, (from) => fetchOne(from, offset, TRIAL.fetchBytes)),
+      const records = await atSource(
+        withLeader(source, sample, (from) => recordsFrom(from, offset, TRIAL.fetchBytes)),
         sample,
       )
       bytes += records.length
@@ -149,6 +146,22 @@ async function trialRate(
     }
   })
   return bytes === 0 ? undefined : (1000 * bytes) / Math.max(1, clock.monotonicMs() - begunMs)
+}
+
+/** Retention, or a Streams application, may delete the offset at any moment. Later records are as good a sample. */
+async function recordsFrom(
+  from: Leadership,
+  offset: number,
+  maxBytes: number,
+  waits = true,
+): Promise<Buffer> {
+  try {
+    return (await fetchOne(from, offset, maxBytes, waits)).records
+  } catch (error) {
+    const start = isError(error, 'OFFSET_OUT_OF_RANGE') ? await offsetAt(from, EARLIEST) : offset
+    if (start <= offset) throw error
+    return recordsFrom(from, start, maxBytes, false)
+  }
 }
 
 function sum(numbers: readonly number[]): number {

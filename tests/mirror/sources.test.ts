@@ -4,6 +4,7 @@ import { Connection } from '../../client/connection.ts'
 import { Producer } from '../../client/producer/producer.ts'
 import { MIRROR_TOPIC } from '../../common/mirror.ts'
 import { DescribeProducers } from '../../common/protocol/apis/describe-producers.ts'
+import { Fetch } from '../../common/protocol/apis/fetch.ts'
 import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { MirrorStore } from '../../mirror/store.ts'
@@ -26,6 +27,24 @@ test('check names the broker settings that differ', async () => {
   expect((await two.run('check')).staysBehind.filter((line) => line.includes('broker'))).toEqual([
     expect.stringContaining('offsets.retention.minutes=129600, and this cluster has 10080'),
   ])
+})
+
+test.each([1, 2])('check passes if the source deletes records just before fetch %i', async (nth) => {
+  const two = await twoClusters()
+  for (const value of ['a', 'b']) await two.source.write('orders', value)
+  two.options = { ...two.options, intervalMs: 1000 }
+  const real = Object.getOwnPropertyDescriptors(Connection.prototype)
+  using stack = new DisposableStack()
+  stack.defer(() => void Object.defineProperties(Connection.prototype, real))
+  let fetches = 0
+  Object.assign(Connection.prototype, {
+    async request(this: Connection, ...args: unknown[]): Promise<unknown> {
+      if (args[0] === Fetch && ++fetches === nth) await two.source.deleteBefore('orders', nth)
+      return Reflect.apply(real.request.value!, this, args)
+    },
+  })
+  expect((await two.run('check')).problems).toEqual([])
+  expect(await two.source.bounds('orders')).toEqual([nth, 2])
 })
 
 test('a source with an old protocol needs the names of its groups, and is asked for each', async () => {
