@@ -57,7 +57,7 @@ export async function measureLag(
   const remarks = [
     ...(unwanted.length > 0
       ? [
-          `The mirror's settings no longer name ${listed(unwanted)}. The copy continues until you delete the topic here, or cut it over.`,
+          `The mirror's settings no longer name ${listed(unwanted)}. The copy continues until you cut the topic over, or delete it here with its records.`,
         ]
       : []),
     ...(others.length > 0

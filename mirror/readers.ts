@@ -68,7 +68,7 @@ export async function lateReaders(mirror: Mirror, pairs: readonly TopicPair[]): 
       'late-reads',
       { topic },
       `The group ${group} has read ${topic} at the source after the cut-over. It gets no new records there.`,
-      'Move its consumers here. They repeat what they have read there since the cut-over. Then delete the group at the source, or add it to excludeGroups of the mirror.',
+      'Move its consumers here. They repeat what they have read there since the cut-over. Then add the group to excludeGroups of the mirror, or delete it at the source, with its offsets there.',
     ),
   )
 }

@@ -30,7 +30,7 @@ export function mismatchOf(
         'deleted',
         { topic },
         what,
-        `To use the copy: ${command('fail-over', topic)}. To remove it: ${deletionOf(topic)}`,
+        `To use the copy: ${command('fail-over', topic)}. To delete it, with what may be the last copy of its records: ${deletionOf(topic)}`,
       )
     }
     // An old source gives its topics their ids when it is upgraded.
@@ -44,7 +44,12 @@ export function mismatchOf(
   }
   if (ours === undefined || theirs === undefined || ours.partitions <= theirs.partitions) return undefined
   const what = `${topic} has ${ours.partitions} partitions here and ${theirs.partitions} at the source, so keys would go to other partitions.`
-  return problem('occupied', { topic }, what, `Delete the topic here: ${deletionOf(topic)}. ${OR_EXCLUDE}`)
+  return problem(
+    'occupied',
+    { topic },
+    what,
+    `${OR_EXCLUDE} To copy it, delete the topic here, with all its records: ${deletionOf(topic)}`,
+  )
 }
 
 /** If these topics are the last that are copied, returns the note that keeps the mirror from taking new ones. */

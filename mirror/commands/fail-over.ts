@@ -110,7 +110,7 @@ function statefulGroups(
       : `, with: ${toolHere('kafka-streams-application-reset', `--application-id ${shellWord(group)} --input-topics ${inputs.join() || 'TOPICS'}`)}`
     return {
       group,
-      why: `must rebuild its state. ${listed(own)} may not match its offsets, so counts and sums would stay wrong, also with exactly-once. Delete the local state of each instance, and reset it as ${FAIL_OVER_RUNBOOK} describes${how}`,
+      why: `must rebuild its state to be exact. ${listed(own)} may not match its offsets, so counts and sums would stay wrong, also with exactly-once. If it was idle before the failure, or you accept that error, keep the state. A rebuild loses the effects of records that its inputs no longer have. To rebuild, delete the local state of each instance, and reset it as ${FAIL_OVER_RUNBOOK} describes${how}`,
     }
   })
 }
@@ -142,7 +142,7 @@ function doubtsAbout(
   return [
     ...[...ahead].map((group) => ({
       group,
-      why: `may be ahead of its output. It got its offsets while records were missing, last in ${listed(namesOf(unsure)) || lacking}. If it writes to Kafka, move it back with kafka-consumer-groups --reset-offsets.`,
+      why: `may be ahead of its output. It got its offsets while records were missing, last in ${listed(namesOf(unsure)) || lacking}. If it writes to Kafka, move it back with kafka-consumer-groups --reset-offsets. It then repeats some output.`,
     })),
     ...missing.map((group) => ({
       group,

@@ -24,6 +24,8 @@ export interface Difference {
   readonly what: string
   /** How to remove the difference. */
   readonly remedy: string
+  /** The remedy deletes records, so it comes last. */
+  readonly deletes?: true
 }
 
 export interface Findings {
@@ -57,9 +59,10 @@ export async function compareClusters(
   }
   const { differences, remarks } = findings
   const problems: MirrorProblem[] = []
-  for (const { subject, what, remedy } of differences) {
+  for (const { subject, what, remedy, deletes } of differences) {
     const [kind, name] =
       'topic' in subject ? (['topics', subject.topic] as const) : (['groups', subject.group] as const)
+    const accept = `To accept the difference, add: --accept-${kind} ${patternOf(name)}`
     if (accepts[kind](name)) remarks.push(`Accepted: ${what}`)
     else
       problems.push(
@@ -67,7 +70,7 @@ export async function compareClusters(
           'differs',
           'topic' in subject ? subject : {},
           what,
-          `${remedy} To accept the difference, add: --accept-${kind} ${patternOf(name)}`,
+          deletes ? `${accept}. ${remedy}` : `${remedy} ${accept}`,
         ),
       )
   }

@@ -59,6 +59,7 @@ export async function compareLogStarts(
     differences.push({
       subject: { topic },
       what: `The source has deleted records before their retention ended, and consumers would get them here: ${listed(ranges.map(rangeText))}.`,
+      deletes: true,
       remedy: `To delete them here too, add: --trim-topics ${patternOf(topic)}.`,
     })
   const lost = new Set(await deletedEarly(mirror, target, onlyThere))
@@ -72,7 +73,8 @@ export async function compareLogStarts(
       differences.push({
         subject: { topic },
         what,
-        remedy: `To get them, raise the topic's retention if they have expired, and run: ${commandText('resume --recopy', topic)}.`,
+        deletes: true,
+        remedy: `To get them, raise the topic's retention if they have expired, and run: ${commandText('resume --recopy', topic)}. That first deletes the copy, with any records that only this cluster has.`,
       })
   }
   addListed(

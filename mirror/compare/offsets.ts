@@ -36,11 +36,13 @@ const REASONS = {
   },
   both: {
     text: 'has run here, and has read on at the source afterwards, so its consumers from there would skip records',
-    remedy: "Set its offsets here to the source's, with kafka-consumer-groups --reset-offsets.",
+    remedy:
+      "Set its offsets here to the source's, with kafka-consumer-groups --reset-offsets. It then repeats what it has read here beyond them.",
   },
   behind: {
     text: 'has committed here, but has read further at the source, so it would process records again',
-    remedy: 'Let it catch up here, or set its offsets here with kafka-consumer-groups --reset-offsets.',
+    remedy:
+      'Let it catch up here, or set its offsets here with kafka-consumer-groups --reset-offsets, which skips the records between.',
   },
   members: {
     text: "has members here, so it cannot get the source's offsets",
@@ -48,7 +50,8 @@ const REASONS = {
   },
   beyond: {
     text: "was beyond the source's end",
-    remedy: 'Reset its offsets at the source, or delete the group there.',
+    remedy:
+      'Move its offsets at the source into the log, with kafka-consumer-groups --reset-offsets. If nobody uses the group, delete it there, with all its offsets.',
   },
 }
 

@@ -108,6 +108,6 @@ function badBatch(topicPartition: TopicPartition, offset: number, flaw: string):
   const first = flaw.includes('message format')
     ? 'Set message.format.version=2.8 for the topic at the source. MirrorMaker can copy the old records, with new offsets.'
     : 'If the batch is damaged, let another replica lead the partition at the source.'
-  const remedy = `${first} To continue without the batch, remove it at the source with kafka-delete-records, and run: ${command('resume --accept-loss', topicPartition.topic)}`
+  const remedy = `${first} To continue without the batch, remove it at the source with kafka-delete-records. That also deletes all earlier records of the partition there. Then run: ${command('resume --accept-loss', topicPartition.topic)}`
   return new CopyError(problem('bad-batch', topicPartition, what, remedy))
 }

@@ -185,9 +185,9 @@ export class PartitionCopy {
     const what = `The copy of ${partitionName(topicPartition)} was behind for longer than the source's delete.retention.ms, or has gone back. It may miss tombstones after offset ${end}, so deleted keys would stay here.`
     const otherwise =
       (await openTransactionsAt(to)).length > 0
-        ? 'Nothing else helps, because an open transaction may also miss its marker.'
-        : `If deleted keys do no harm: ${command('resume --accept-loss', topicPartition.topic)}`
-    const remedy = `Raise delete.retention.ms at the source if it is short, and run: ${command('resume --recopy', topicPartition.topic)}. ${otherwise}`
+        ? 'Only a new copy helps, because an open transaction may also miss its marker.'
+        : `If deleted keys do no harm: ${command('resume --accept-loss', topicPartition.topic)}.`
+    const remedy = `${otherwise} A new copy deletes the records that only this cluster has. For that, raise delete.retention.ms at the source if it is short, and run: ${command('resume --recopy', topicPartition.topic)}`
     throw new CopyError(problem(kind, topicPartition, what, remedy))
   }
 

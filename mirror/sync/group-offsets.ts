@@ -257,7 +257,7 @@ function refusalOf(group: string, error: KafkaError): Refusal {
     return {
       group,
       isOurs: true,
-      why: `has committed offsets here, and keeps them. To get the source's while it is mirrored: ${toolHere('kafka-consumer-groups', `--delete --group ${shellWord(group)}`)}`,
+      why: `has committed offsets here, and keeps them. To get the source's while it is mirrored, delete its offsets here, for all topics: ${toolHere('kafka-consumer-groups', `--delete --group ${shellWord(group)}`)}`,
     }
   if (isError(error, 'UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'REBALANCE_IN_PROGRESS'))
     return { group, isOurs: true, why: "has members here, so it does not get the source's offsets." }

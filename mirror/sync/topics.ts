@@ -247,7 +247,7 @@ function occupied(topic: string): MirrorProblem {
   const remedy =
     topic === SCHEMAS_TOPIC
       ? `Add ${topic} to excludeTopics of the mirror, and bring the schemas with: npm run provision -- schemas import`
-      : `If nobody needs these records: ${deletionOf(topic)}. ${OR_EXCLUDE}`
+      : `${OR_EXCLUDE} If nobody needs these records: ${deletionOf(topic)}`
   return problem(
     'occupied',
     { topic },

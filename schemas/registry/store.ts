@@ -186,7 +186,7 @@ export class Store {
     throw new Refusal(
       'store',
       `The registry only reads, because it cannot use the record at offset ${first.offset} of ${this.#options.topic}: ${first.reason}. ` +
-        `To continue without that record, type: brokerkit schemas discard ${first.offset}`,
+        `If a newer release has written it, run that release. To continue without that record, and without any schema or setting in it, type: brokerkit schemas discard ${first.offset}`,
     )
   }
 

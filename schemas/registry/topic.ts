@@ -53,7 +53,7 @@ export class Leader {
     if (partitions.length > 1)
       throw new Refusal(
         'store',
-        `The topic ${name} has ${partitions.length} partitions, but schemas need a topic with one. Delete the topic if it is empty, or set kafkastore.topic.`,
+        `The topic ${name} has ${partitions.length} partitions, but schemas need a topic with one. Set kafkastore.topic to another topic, or delete this one if it is empty.`,
       )
     const broker = cluster.leaderOf({ topic: name, partition: 0 })
     if (broker === undefined) throw new KafkaError('LEADER_NOT_AVAILABLE', `${name} has no leader.`)

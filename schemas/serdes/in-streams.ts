@@ -236,7 +236,7 @@ export class InStreams implements SerdeSchemas {
     }
     if (storedId !== undefined)
       throw new SchemaError(
-        `The subject ${subject} has the schema ${storedId}, and the serde now has another one. The store finds its rows by their bytes, so it would miss them all. Go back to that schema, or reset the application and delete the subject.`,
+        `The subject ${subject} has the schema ${storedId}, and the serde now has another one. The store finds its rows by their bytes, so it would miss them all. Go back to that schema, or reset the application and delete the subject. That deletes the application's state.`,
       )
   }
 
