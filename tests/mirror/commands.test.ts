@@ -1,10 +1,14 @@
 import { deleteGroup } from '../../client/admin/groups.ts'
 import { createPartitions, deleteTopics } from '../../client/admin/topic-changes.ts'
 import { Consumer } from '../../client/consumer/consumer.ts'
+import { Producer } from '../../client/producer/producer.ts'
+import { captured, KafkaStreams, StreamsBuilder } from '../../streams/api.ts'
+import { tempFolder } from '../support/temp-folder.ts'
 import { waitUntil } from '../support/wait-until.ts'
-import { useTwoClusters } from './two-clusters.ts'
+import { COMPACTED, type Side, useTwoClusters } from './two-clusters.ts'
 
 const twoClusters = useTwoClusters()
+const folder = tempFolder()
 
 test('check says what the copy needs and what stays behind, and changes nothing', async () => {
   const two = await twoClusters()
@@ -201,3 +205,53 @@ test('a group is in doubt if its input was cut over before its output had arrive
   expect(await two.run('cut-over', { topics: ['input'] })).toMatchObject({ isDone: true })
   expect((await two.run('fail-over')).doubtfulGroups).toMatchObject([{ group: 'copier' }])
 })
+
+test.each([0, 1])(
+  'a captured table whose compacted topic starts at %i moves without a rebuild or a lasting warning',
+  async (first) => {
+    const two = await twoClusters()
+    const stateDir = folder('state')
+    async function insert({ client }: Side, id: number): Promise<void> {
+      const producer = new Producer(client)
+      await producer.send({ topic: 'rows', key: `{"id":${id}}`, value: '{"op":"c","after":{}}' })
+      await producer.close()
+    }
+    async function warningsAt(side: Side, count: number): Promise<string[]> {
+      const [builder, warnings] = [new StreamsBuilder(), [] as string[]]
+      builder
+        .table('rows', captured({ store: 'rows', schemaless: true }))
+        .groupBy(() => 'all')
+        .count('counts')
+      const streams = new KafkaStreams(builder.build(), {
+        'application.id': 'shop',
+        'bootstrap.servers': side.brokers.address(1),
+        'state.dir': stateDir,
+        onWarning: (message) => message.startsWith('Stopping.') || warnings.push(message),
+      })
+      await insert(side, count)
+      await streams.start()
+      await waitUntil(() => streams.store('counts').get('all') === count, 'all rows are counted').finally(
+        () => streams.close(),
+      )
+      return warnings
+    }
+    await two.source.create('rows', {
+      ...COMPACTED,
+      'cleanup.policy': 'compact,delete',
+      'retention.ms': '-1',
+    })
+    await waitUntil(async () => {
+      await insert(two.source, 1)
+      return parseInt((await two.source.read('rows'))[0]!) > 2
+    }, 'compaction has removed the first records')
+    await two.source.deleteBefore('rows', first)
+    await warningsAt(two.source, 2)
+    two.start()
+    await two.copied('rows')
+    await waitUntil(async () => (await two.run('cut-over')).isDone, 'the cut-over is done')
+    expect(await warningsAt(two.target, 3)).toEqual(
+      Array(2).fill(expect.stringContaining('is restored from the beginning')),
+    )
+    expect(await warningsAt(two.target, 4)).toEqual([])
+  },
+)

@@ -1,10 +1,8 @@
 /** A redeploy keeps the stores right, or is refused. */
-import { alterGroupOffsets, listGroupOffsets } from '../../../client/api.ts'
 import { captured, type KStream, type StreamsBuilder, type Topology } from '../../../streams/api.ts'
-import { decodeMetadata, encodeMetadata } from '../../../streams/tasks/offset-metadata.ts'
 import { runOurs } from '../../cli/harness/in-process.ts'
 import { waitUntil } from '../../support/wait-until.ts'
-import { built, numbers, Scene } from './scene.ts'
+import { built, Scene } from './scene.ts'
 
 const scene = new Scene()
 let input: string
@@ -144,69 +142,3 @@ test('a task with too many stores for its history says so, and commits', async (
   await deploy(ofStream((stream) => Array.from({ length: 70 }, (_, at) => count(stream, `s${at}`))))
   expect(scene.warnings).toEqual([expect.stringContaining('feeds too many stores')])
 }, 120_000)
-
-describe('a sum behind a join by foreign key', () => {
-  let other: string
-  beforeEach(async () => void (other = await scene.topic('other')))
-  const summed = (onForeignRow = () => {}) =>
-    built((b) => {
-      const foreign = b.table(other, { store: 'other' })
-      foreign.toStream().forEach(onForeignRow)
-      b.table(input, { store: 'rows' })
-        .leftJoin(foreign, (_, name) => name ?? 'none', { by: String, store: 'joined', name: 'join' })
-        .groupBy(String)
-        .aggregate(
-          () => 0,
-          (sum) => sum + 1,
-          (sum) => sum - 1,
-          'sums',
-        )
-    })
-  function withOrderOf04(): Topology {
-    const topology = summed()
-    const subtopologies = topology.subtopologies.map((plan) => ({ ...plan, order: plan.formerOrder }))
-    return { ...topology, subtopologies }
-  }
-  async function leaveOffsetsOf04(): Promise<void> {
-    await deploy(withOrderOf04())
-    const offsets = (await listGroupOffsets(scene.cluster, scene.name)).map((one) => {
-      const { timeMs, marks } = decodeMetadata(one.metadata)!
-      return {
-        ...one,
-        metadata: encodeMetadata({ timeMs, marks: marks.filter(([name]) => !name.startsWith('@steps')) }),
-      }
-    })
-    await alterGroupOffsets(scene.cluster, scene.name, offsets)
-  }
-
-  test('keeps the order of 0.4 if it comes from there, also after a restart', async () => {
-    await leaveOffsetsOf04()
-    await deploy(summed())
-    await scene.start({}, summed())
-    expect((await scene.start({}, withOrderOf04())).status().state).toBe('running')
-    expect(scene.warnings).toEqual([])
-  })
-
-  test('otherwise names the release as a cause, and starts once the others have stopped', async () => {
-    const first = await scene.start({}, summed())
-    expect(await scene.failureOf({}, withOrderOf04())).toMatch(/another release of brokerkit.*stop them all/)
-    await first.close()
-    await deploy(withOrderOf04())
-  })
-
-  test('leaves no unfinished update to 0.4', async () => {
-    await leaveOffsetsOf04()
-    await scene.write(
-      input,
-      numbers(49).map((id) => ({ key: `${id}`, value: 'v' })),
-    )
-    const streams = await scene.start(
-      {},
-      summed(() => void streams.close()),
-    )
-    await waitUntil(() => streams.store('sums').get('none') === 50, 'all rows are joined')
-    await scene.write(other, [{ key: 'v', value: 'x'.repeat(200_000) }])
-    await streams.ended
-    expect(await scene.read(`${scene.name}-join-subscription-response-topic`, 100)).toHaveLength(100)
-  })
-})

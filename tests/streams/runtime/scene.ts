@@ -87,8 +87,12 @@ export class Scene {
       .reduce((sum, { restored, total }) => sum + (restored === total ? total : 0), 0)
   }
 
-  application(config: Partial<StreamsConfig> = {}, topology: Topology = wordCount(this.name)): KafkaStreams {
-    const streams = new KafkaStreams(topology, {
+  application(
+    config: Partial<StreamsConfig> = {},
+    topology: Topology = wordCount(this.name),
+    Streams = KafkaStreams,
+  ): KafkaStreams {
+    const streams = new Streams(topology, {
       'application.id': this.name,
       'bootstrap.servers': this.cluster.settings.bootstrap,
       'processing.guarantee': 'exactly_once_v2',
