@@ -110,7 +110,7 @@ function statefulGroups(
       : `, with: ${toolHere('kafka-streams-application-reset', `--application-id ${shellWord(group)} --input-topics ${inputs.join() || 'TOPICS'}`)}`
     return {
       group,
-      why: `must rebuild its state to be exact. ${listed(own)} may not match its offsets, so counts and sums would stay wrong, also with exactly-once. If it was idle before the failure, or you accept that error, keep the state. A rebuild loses the effects of records that its inputs no longer have. To rebuild, delete the local state of each instance, and reset it as ${FAIL_OVER_RUNBOOK} describes${how}`,
+      why: `must rebuild its state to be exact. ${listed(own)} may not match its offsets, so counts and sums would stay wrong, also with exactly-once. If you can accept that error, keep the state. A rebuild loses the effects of records that its inputs no longer have. To rebuild, delete the local state of each instance, and reset it as ${FAIL_OVER_RUNBOOK} describes${how}`,
     }
   })
 }

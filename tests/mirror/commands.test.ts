@@ -229,10 +229,10 @@ test.each([0, 1])(
         onWarning: (message) => message.startsWith('Stopping.') || warnings.push(message),
       })
       await insert(side, count)
+      await using stack = new AsyncDisposableStack()
+      stack.defer(() => streams.close())
       await streams.start()
-      await waitUntil(() => streams.store('counts').get('all') === count, 'all rows are counted').finally(
-        () => streams.close(),
-      )
+      await waitUntil(() => streams.store('counts').get('all') === count, 'all rows are counted')
       return warnings
     }
     await two.source.create('rows', {

@@ -243,7 +243,7 @@ test('a topic with more partitions, and one that was created again, stop their t
   await deleteTopics(scene.cluster, [topic])
   await scene.topic('in', 1, WHOLE)
   await insert(topic, 3)
-  await confirm(topic, 'was created again', 1, 2, 3)
+  await expect(confirm(topic, 'was created again', 1, 2, 3)).resolves.toBeUndefined()
 })
 
 test.each([

@@ -1,12 +1,11 @@
 /** The invariant of `chooseNext`, for random timestamps and random orders of arrival. */
 import { Buffer } from 'node:buffer'
 
-import fc from 'fast-check'
-
 import { chooseNext, type TaskView } from '../../../streams/runtime/next-record.ts'
 import { OrderedInput } from '../../../streams/runtime/ordered-input.ts'
 import { Snapshot } from '../../../streams/runtime/watermarks.ts'
 import { Input } from '../../../streams/tasks/input.ts'
+import * as fc from '../../support/fast-check.ts'
 import { built } from './scene.ts'
 
 const IDLE_MS = 1000

@@ -89,14 +89,14 @@ test.each(['0.4.0', '0.5.0'])(
     for (const version of ['present', 'present', former]) {
       await change()
       const [next] = await Promise.all([start(version, report), change()])
-      await waitUntil(
-        () => change().then(() => tasksOf(next).length === 3 && next.status().processed > 200),
-        'both processes work',
-      )
+      await waitUntil(async () => {
+        await change()
+        return tasksOf(next).length === 3 && next.status().processed > 200
+      }, 'both processes work')
       await Promise.all([running.close(), change()])
       running = next
     }
-    await untilSums(running, `a${round}=30,b${round}=30`)
+    await expect(untilSums(running, `a${round}=30,b${round}=30`)).resolves.toBeUndefined()
   },
   120_000,
 )
@@ -124,7 +124,7 @@ test('a stop leaves no unfinished update of joined rows to 0.4', async () => {
   next = await start('present', stopping)
   await write(customers, 1, () => 'x'.repeat(100_000))
   await next.ended
-  await untilSums(await start('0.4.0', stopping), 'xxxx=50')
+  await expect(untilSums(await start('0.4.0', stopping), 'xxxx=50')).resolves.toBeUndefined()
 })
 
 /** Runs until it has processed a new record. */
