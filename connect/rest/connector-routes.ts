@@ -122,12 +122,17 @@ export function connectorRoutes({ parts, changes, tasks }: Worker): Routes {
     'DELETE /connectors/*/offsets': (_, name) => changeOffsets(name, 'reset'),
 
     async 'POST /connectors/*/snapshot'({ query }, name) {
-      const tables = query.getAll('table')
-      if (tables.length === 0) throw new Refusal(400, 'Name a table, as in /snapshot?table=public.orders.')
-      await (
-        await offsetsOf(existing(parts, name))
-      ).requestSnapshot({ tables, areEmptied: query.get('emptied') === 'true' })
-      return [202, { message: `While the connector runs, it reads ${tables.join(', ')} again.` }]
+      const wish = { tables: tablesIn(query, 'snapshot'), areEmptied: query.get('emptied') === 'true' }
+      await (await offsetsOf(existing(parts, name))).requestSnapshot(wish)
+      return [202, { message: `While the connector runs, it reads ${wish.tables.join(', ')} again.` }]
+    },
+    async 'POST /connectors/*/confirm'({ query }, name) {
+      const wish = { tables: tablesIn(query, 'confirm'), areEmptied: false, areConfirmed: true } as const
+      await (await offsetsOf(existing(parts, name))).requestSnapshot(wish)
+      return [
+        202,
+        { message: `The connector continues with ${wish.tables.join(', ')}, and deletes nothing.` },
+      ]
     },
     'DELETE /connectors/*/warnings': (_, name) =>
       statuses.forgetLosses(existing(parts, name).name).then(() => [204]),
@@ -143,6 +148,11 @@ export function connectorRoutes({ parts, changes, tasks }: Worker): Routes {
       return [200, connectorMetrics(all), { 'Content-Type': 'text/plain; version=0.0.4' }]
     },
   }
+}
+
+function tablesIn(query: URLSearchParams, action: string): string[] {
+  if (!query.has('table')) throw new Refusal(400, `Name a table, as in /${action}?table=public.orders.`)
+  return query.getAll('table')
 }
 
 function typeOf({ config }: WorkerParts, { properties }: StoredConnector): string {

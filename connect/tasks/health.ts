@@ -2,7 +2,7 @@
 import type { HealthReport, WorkerLink } from './order.ts'
 
 const MAX_FLAGS = 20
-const MAX_FLAG_CHARS = 1000
+const MAX_FLAG_CHARS = 2000
 
 /** The same loss may happen to each record. */
 const REPEAT_MS = 60_000

@@ -18,7 +18,7 @@ const MAX_ENDS = 3000
 const TIMEOUT_MS = 5000
 const METADATA = 'caught-up-ms='
 const ADVICE =
-  'Stop the connector, empty its table, reset its offsets with DELETE /connectors/NAME/offsets, and resume it.'
+  'If no row was deleted in that time, nothing is wrong. Otherwise stop the connector, empty its table, reset its offsets with DELETE /connectors/NAME/offsets, and resume it. That loses all rows that the topic no longer has.'
 
 interface Progress extends TopicPartition {
   position: number | undefined

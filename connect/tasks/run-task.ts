@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import { aborted } from '../../common/runtime/aborted.ts'
 import type { Catalog } from '../config/catalog.ts'
+import { REFILL_COPY } from '../plugin/advice.ts'
 import { Clients } from './clients.ts'
 import { Health } from './health.ts'
 import type { TaskOrder, WorkerLink } from './order.ts'
@@ -27,7 +28,7 @@ export async function runTask(
     else
       health.reportLoss(
         partition,
-        `${message} Retention or a restore has removed records, so the destination may differ from the source. Empty a copy, and let its source read the table again.`,
+        `${message} Retention or a restore has removed records, so the destination may differ from the source. ${REFILL_COPY}`,
       )
   })
   const over = new AbortController()

@@ -15,6 +15,7 @@ import { cooperativeStickyAssignor } from '../../client/consumer/group/assignors
 import { CommitFailedError } from '../../client/consumer/group/offsets.ts'
 import { errorCode } from '../../common/protocol/errors.ts'
 import { SINK_TABLE, type SinkSettings } from '../config/connector-keys.ts'
+import { REFILL_COPY } from '../plugin/advice.ts'
 import type { SinkRecord, TopicPartition } from '../plugin/data.ts'
 import type { Sink, SinkWriter, StoredOffset } from '../plugin/plugins.ts'
 import { settingsOf } from '../plugin/read-settings.ts'
@@ -205,7 +206,7 @@ class SinkTask {
     for (const topic of former.filter((one) => !committed.has(one)))
       health.reportLoss(
         `topic ${topic}`,
-        `The sink has read ${topic} before, but its group has no offset for it. That is harmless if you have reset the offsets. If the topic was deleted with unread records, the copy lacks their changes. Then empty its table, and let the source read it again. To forget a deleted topic: PUT /connectors/NAME/topics/reset`,
+        `The sink has read ${topic} before, but its group has no offset for it. That is harmless if you have reset the offsets. If the topic was deleted with unread records, the copy lacks their changes. ${REFILL_COPY} To forget a deleted topic: PUT /connectors/NAME/topics/reset`,
       )
   }
 
@@ -219,7 +220,7 @@ class SinkTask {
       this.#wholeTopics.delete(topic)
       this.#parts.health.reportLoss(
         `topic ${topic}`,
-        `The topic ${topic} was deleted. If it had unread records, the copy lacks their changes. Then empty its table, and let the source read it again.`,
+        `The topic ${topic} was deleted. If it had unread records, the copy lacks their changes. ${REFILL_COPY}`,
       )
     }
   }

@@ -36,7 +36,7 @@ export class RetainedLogs {
     }
     const { bytes } = known
     if (bytes === undefined) return {}
-    const text = `The database keeps ${Math.round(bytes / 2 ** 20)} MiB of log for this connector, so its disk may fill. Let the connector run, and end old transactions. If you no longer need the connector, delete it and drop its slot.`
+    const text = `The database keeps ${Math.round(bytes / 2 ** 20)} MiB of log for this connector, so its disk may fill. Let the connector run, and end old transactions. If you no longer need the connector, delete it and drop its slot, which loses its unread changes.`
     return {
       figures: { retainedBytes: bytes },
       warnings: bytes >= settings['source.retained.warning.bytes'] ? [{ kind: 'retains-log', text }] : [],

@@ -1,7 +1,7 @@
 /** A throwaway PostgreSQL server on the loopback, with a password login and wal_level=logical. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chownSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 
@@ -39,7 +39,7 @@ export class PostgresServer {
   readonly user = 'postgres'
   readonly password = 'postgres-secret'
   readonly database = 'postgres'
-  readonly #bin: string
+  #bin: string
   readonly #options: PostgresOptions
   readonly #owner = owner()
   readonly #folder = mkdtempSync(path.join(os.tmpdir(), 'brokerkit-postgres-'))
@@ -123,6 +123,36 @@ export class PostgresServer {
   /** Shuts the server down cleanly, unless it was killed, and starts it again. */
   async restart(): Promise<void> {
     await this.#end('SIGINT')
+    await this.start()
+  }
+
+  /** Runs pg_upgrade, and starts the new server on the same port. */
+  async upgrade({ bin }: Postgres): Promise<void> {
+    const checksums = (await this.query<{ data_checksums: string }>('SHOW data_checksums'))[0]!.data_checksums
+    await this.#end('SIGINT')
+    renameSync(path.join(this.#folder, 'data'), path.join(this.#folder, 'former'))
+    const args = [
+      '-b',
+      this.#bin,
+      '-d',
+      'former',
+      '-D',
+      'data',
+      '-U',
+      this.user,
+      '--no-sync',
+      '-O',
+      '-c wal_level=logical',
+    ]
+    this.#bin = bin
+    await this.create()
+    const options = { cwd: this.#folder, env: { PGPASSWORD: this.password }, ...this.#owner }
+    // Both must agree. This fails if they do already.
+    await execa(path.join(bin, 'pg_checksums'), [checksums === 'on' ? '-e' : '-d', '-N', 'data'], {
+      ...options,
+      reject: false,
+    })
+    await execa(path.join(bin, 'pg_upgrade'), args, options)
     await this.start()
   }
 

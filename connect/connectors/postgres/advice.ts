@@ -27,11 +27,11 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /^53400/,
-    'Drop an unused slot, or raise max_replication_slots. A repeated snapshot needs a second slot for a moment.',
+    'Raise max_replication_slots. Or drop an unused slot, which loses its unread changes. A repeated snapshot needs a second slot for a moment.',
   ],
   [
     /^42704 publication/,
-    'The slot has changes that are older than the publication. Set the former publication.name, or drop the slot with pg_drop_replication_slot and set snapshot.mode=when_needed.',
+    'The slot has changes that are older than the publication. Set the former publication.name. Or drop the slot with pg_drop_replication_slot, which loses its unread changes, and set snapshot.mode=when_needed.',
   ],
   [
     /SSL|TLS|certificate|^ENOENT|^EACCES/,

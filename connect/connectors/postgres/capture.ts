@@ -86,7 +86,7 @@ async function* snapshotAndChanges(
       for (const [table] of states.all()) states.beginReading(table)
       context.reportLoss(
         'past',
-        'The stored offset says nothing of the tables, so the task reads all of them again. If a table was truncated or swapped earlier, empty its copies, and ask for a snapshot with emptied=true.',
+        `The stored offset says nothing of the tables, so the task reads all of them again. Usually nothing is wrong. Only if a table was truncated or swapped earlier, ${drift.rebuildAdvice(['SCHEMA.TABLE'])}`,
       )
     }
     if (!isInSnapshot(stored) && settings['publication.autocreate.mode'] === 'filtered')
@@ -97,7 +97,7 @@ async function* snapshotAndChanges(
   const look = await lookAtTables(session, settings)
   const start = await slot.prepare(stored)
   if (!stored) watch.adoptPublished(look)
-  if (!stored && settings[ON_DRIFT] === 'repair') await warnOfEarlierCapture(context, look)
+  if (!stored && settings[ON_DRIFT] === 'repair') await warnOfEarlierCapture(context, look, drift)
   const isResumed = stored && isInSnapshot(stored) && states.areKnown && !start.hasGap
   if (start.snapshot && !isResumed)
     for (const listed of look.shapes.keys()) {
@@ -118,8 +118,9 @@ async function* snapshotAndChanges(
 
 /** People reset the offsets to get past a lost slot. The new snapshot then deletes no row of a copy. */
 async function warnOfEarlierCapture(
-  { settings, connector, filledTopics, reportLoss }: Context,
+  { settings, filledTopics, reportLoss }: Context,
   { shapes }: Look,
+  drift: Drift,
 ): Promise<void> {
   const [topic] = await filledTopics(
     [...shapes.keys()].map(({ schema, name }) => topicOf(settings, schema, name)),
@@ -127,7 +128,7 @@ async function warnOfEarlierCapture(
   if (topic)
     reportLoss(
       'past',
-      `The connector has no offset, but the topic ${topic} has records. If they are from an earlier capture, the copies may have rows that were deleted since. Then wait until the sinks have no lag, empty the copies, and call POST /connectors/${encodeURIComponent(connector)}/snapshot?table=*&emptied=true`,
+      `The connector has no offset, but the topic ${topic} has records. If no row was deleted since they were written, nothing is wrong. Otherwise the copies still have such rows. To remove them, ${drift.rebuildAdvice(['*'])}`,
     )
 }
 

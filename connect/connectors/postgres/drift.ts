@@ -4,6 +4,8 @@ import { type Context, ON_DRIFT } from './settings.ts'
 import type { TableState, TableStates } from './table-states.ts'
 
 const MAX_NAMED_TABLES = 10
+/** Between the reasons why a table is stale. */
+export const AND = ', and '
 
 export class Drift {
   readonly #context: Context
@@ -26,14 +28,15 @@ export class Drift {
   /** A copy lacks values or rows. `why` follows the name of the table. */
   lacks(table: string, why: string, lsn: number): void {
     const { read, filter } = this.#note(table, why, lsn)
-    if (this.#mode === 'repair' || (read && !filter)) this.#states.beginReading(table)
+    if (this.#mode === 'repair' || (read && !filter)) this.#states.repeatReading(table)
     else if (this.#mode === 'warn') this.#states.update(table, { lacks: why })
   }
 
   /** A copy may have rows that the table no longer has. */
   stale(table: string, why: string, lsn: number): void {
-    this.#note(table, why, lsn)
-    if (this.#mode !== 'ignore') this.#states.update(table, { stale: why })
+    // A user must see each reason that they confirm.
+    const reasons = new Set([...why.split(AND), ...(this.#note(table, why, lsn).stale?.split(AND) ?? [])])
+    if (this.#mode !== 'ignore') this.#states.update(table, { stale: [...reasons].join(AND) })
   }
 
   /** Shows the drift of all tables in the task's status. `others` are problems that last until the user changes something. */
@@ -57,7 +60,9 @@ export class Drift {
     const due = this.dueAt(boundary)
     const why = due[0]?.[1].stale
     const tables = due.filter(([, { stale }]) => stale === why).map(([table]) => table)
-    if (why) throw new CaptureError(this.#staleText(tables, why))
+    // `*` would also confirm or empty the tables that have another reason, or none.
+    const areAll = tables.length === this.#states.all().filter(([, { oid }]) => oid).length
+    if (why) throw new CaptureError(this.#staleText(areAll ? tables : tables.slice(0, MAX_NAMED_TABLES), why))
   }
 
   /** The tables that fail the task at this place in the WAL. */
@@ -81,19 +86,27 @@ export class Drift {
     const areMany = tables.length > MAX_NAMED_TABLES
     const subject =
       tables.length === 1 ? tables[0] : `Each of ${areMany ? `${tables.length} tables` : tables.join(', ')}`
-    // Another mode would end all repairs, and change the form of values.
-    const toKeep =
-      this.#mode === 'repair' ? 'make that call without emptying the copies' : `set ${ON_DRIFT}=ignore`
-    return `${subject} ${why}, so its copies may have rows that it no longer has. Fix any failed sink, and wait until the sinks have no lag. Then empty the copies${areMany ? ' of all tables' : ''}, and ${this.command(areMany ? ['*'] : tables, true)} That call also deletes the older records of a compacted topic. To keep such rows, ${toKeep}.`
+    const named = areMany ? ['*'] : tables
+    return `${subject} ${why}, so its copies may have rows that it no longer has. If no row or key has changed without an event, or the copies may stay as they are, ${this.confirmAdvice(named)} Otherwise ${this.rebuildAdvice(named)}`
   }
 
-  /** How to ask for a snapshot. It ends a sentence. */
+  /** Like the next two, it ends a sentence. */
+  confirmAdvice(tables: readonly string[]): string {
+    return `${this.#call('confirm', tables)} to confirm that. It deletes nothing.`
+  }
+
+  rebuildAdvice(tables: readonly string[]): string {
+    return `wait until all sinks run without lag, empty the copies, and ${this.command(tables, true)} That deletes all records of a compacted topic, and each Streams application that reads it needs a reset.`
+  }
+
+  /** How to ask for a snapshot. */
   command(tables: readonly string[], areEmptied = false): string {
-    const { connector } = this.#context
-    const query =
-      tables.map((table) => `table=${encodeURIComponent(table)}`).join('&') +
-      (areEmptied ? '&emptied=true' : '')
-    return `call POST /connectors/${encodeURIComponent(connector)}/snapshot?${query} (with cluster.yaml: npm run provision -- connector snapshot ${word(connector)} --table ${tables.map(word).join(' ')}${areEmptied ? ' --emptied' : ''}).`
+    return `${this.#call('snapshot', tables)}${areEmptied ? '&emptied=true' : ''} (with cluster.yaml: npm run provision -- connector snapshot ${word(this.#context.connector)} --table ${tables.map(word).join(' ')}${areEmptied ? ' --emptied' : ''}).`
+  }
+
+  #call(action: string, tables: readonly string[]): string {
+    const query = tables.map((table) => `table=${encodeURIComponent(table)}`).join('&')
+    return `call POST /connectors/${encodeURIComponent(this.#context.connector)}/${action}?${query}`
   }
 }
 

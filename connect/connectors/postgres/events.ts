@@ -1,11 +1,13 @@
 /** Builds Debezium's records. */
 import { randomUUID } from 'node:crypto'
 
+import { REPEATED } from '../../../common/change-headers.ts'
 import type { Fields, Header, Schema, SourceRecord } from '../../plugin/data.ts'
 import { fullName, type TableName, topicOf } from './names.ts'
 import type { LogicalMessage, Row } from './pgoutput.ts'
 import { HEARTBEAT_SCHEMAS, MESSAGE_KEY, messageSchema, STRING, TRANSACTION_SCHEMAS } from './schemas.ts'
 import type { Context, Settings } from './settings.ts'
+import type { TableScan } from './table-scan.ts'
 import type { Table } from './table.ts'
 import { binarySchema, binaryValue } from './types/forms.ts'
 
@@ -29,6 +31,8 @@ interface Change {
   readonly after: Fields | null
   readonly snapshot?: string
 }
+
+export const flagHeader = (key: string): Header => ({ key, value: 'true', schema: STRING })
 
 export class Events {
   readonly #settings: Settings
@@ -54,15 +58,16 @@ export class Events {
     this.#messageSchema = messageSchema(binarySchema(settings))
   }
 
-  read(described: Table, row: Row, moment: Moment, snapshot: string): SourceRecord {
-    const table = described.fitting(row)
-    return this.change(table, moment, {
+  read(scan: TableScan, row: Row, moment: Moment, snapshot: string): SourceRecord {
+    const table = scan.table.fitting(row)
+    const change = {
       op: 'r',
       key: table.keyOf(row),
       before: null,
       after: table.valueOf(row),
       snapshot,
-    })
+    } as const
+    return this.change(table, moment, change, scan.isRepeat ? flagHeader(REPEATED) : undefined)
   }
 
   change(

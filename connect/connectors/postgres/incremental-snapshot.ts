@@ -152,7 +152,7 @@ export class IncrementalSnapshot {
       Object.assign(reading, { state: states.get(table), movedMs: performance.now() })
     }
     const moment = { txId: null, lsn, boundary, timeUs: Date.now() * 1000 }
-    return [...rows.values()].map((row) => events.read(scan.table, row, moment, 'incremental'))
+    return [...rows.values()].map((row) => events.read(scan, row, moment, 'incremental'))
   }
 
   get #maxRows(): number {

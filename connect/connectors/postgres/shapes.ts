@@ -145,12 +145,15 @@ export function changedColumns(before: Shape, now: Shape): string[] {
 }
 
 /** Says why rows may have gone without events. The words follow the name of the table. */
-export function whyStale(before: Shape, now: Shape): string | undefined {
+export function whyStale(before: Shape, now: Shape): string[] {
+  const reasons: string[] = []
   if (before.membership !== now.membership)
-    return 'was missing from the publication for a while, or got another filter there'
-  if (Object.keys(before.files).some((oid) => !now.files[oid])) return 'has lost a partition'
-  if (Object.entries(before.links ?? {}).some(([oid, link]) => now.links?.[oid] !== link))
-    return 'has a partition that was detached for a while'
+    reasons.push(
+      'was missing from the publication for a while, got another filter there, or went through pg_upgrade',
+    )
+  if (Object.keys(before.files).some((oid) => !now.files[oid])) reasons.push('has lost a partition')
+  else if (Object.entries(before.links ?? {}).some(([oid, link]) => now.links?.[oid] !== link))
+    reasons.push('has a partition that was detached for a while')
   const [files, changed] = [rewritten(before, now), changedColumns(before, now)]
   // Postgres does not send the TRUNCATE of a partition under the name of its parent. A migration rewrites all partitions.
   if (
@@ -158,10 +161,10 @@ export function whyStale(before: Shape, now: Shape): string | undefined {
     files.length > 0 &&
     (changed.length === 0 || files.length < Object.keys(before.files).length)
   )
-    return 'has a partition that was truncated, or rewritten as by VACUUM FULL'
+    reasons.push('has a partition that was truncated, or rewritten as by VACUUM FULL or pg_repack')
   const numbersOf = ({ key, columns }: Shape): string =>
     String(key?.map((name) => columns.find((one) => one.name === name)?.number))
-  if (before.key && numbersOf(before) !== numbersOf(now)) return 'has another key now'
+  if (before.key && numbersOf(before) !== numbersOf(now)) return [...reasons, 'has another key now']
   const hasOtherValues = ({ number, type, labels }: ColumnShape): boolean => {
     const old = before.columns.find((one) => one.number === number)
     const isWiderInteger =
@@ -169,9 +172,9 @@ export function whyStale(before: Shape, now: Shape): string | undefined {
     return (files.length > 0 && !isWiderInteger) || String(old?.labels) !== String(labels)
   }
   const keys = now.columns.filter(({ name }) => now.key?.includes(name) && changed.includes(name))
-  return before.key && keys.some(hasOtherValues)
-    ? 'may have other values in its key after a migration'
-    : undefined
+  if (before.key && keys.some(hasOtherValues))
+    reasons.push('may have other values in its key after a migration')
+  return reasons
 }
 
 /** Whether a column of the key was altered, which may have changed its name, type or default. */

@@ -171,7 +171,7 @@ export class Slot {
     if (!Number.isSafeInteger(lsn)) return 'The stored offset has no number in its field lsn.'
     const [slot, stored] = [`The slot ${this.#name}`, `the stored offset ${lsnText(lsn)}`]
     if (!state?.confirmed_flush_lsn)
-      return `${slot} does not exist, so the changes after ${stored} are gone. Check slot.name and database.hostname.`
+      return `${slot} does not exist, so the changes after ${stored} are gone. Check slot.name and database.hostname. If no row has changed since, as in a planned pg_upgrade, run SELECT pg_create_logical_replication_slot('${this.#name}', 'pgoutput') and set offset.mismatch.strategy=trust_slot for one start.`
     if (state.wal_status === 'lost')
       return `${slot} has lost the changes after ${stored}. Check Postgres' max_slot_wal_keep_size.`
     const { xlogpos } = (await this.#session.query<{ xlogpos: string }>('IDENTIFY_SYSTEM'))[0]!

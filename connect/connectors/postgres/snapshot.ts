@@ -76,8 +76,8 @@ async function* readTables(
   const catalog = new Catalog(session, context, states)
   // With the times of their writing, a join by time would miss the rows of each table that is read later.
   const timestamp = Date.now()
-  const read = ({ table }: TableScan, row: Row, mark: string): SourceRecord =>
-    Object.assign(events.read(table, row, moment, mark), { timestamp })
+  const read = (scan: TableScan, row: Row, mark: string): SourceRecord =>
+    Object.assign(events.read(scan, row, moment, mark), { timestamp })
   // An event says whether it is the last one. So each row waits for the next.
   let held: { scan: TableScan; row: Row; mark: string } | undefined
   let count = 0

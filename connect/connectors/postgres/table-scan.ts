@@ -13,6 +13,7 @@ const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r
 
 export interface TableScan {
   readonly table: Table
+  readonly isRepeat: boolean
   /** The names of its columns. Empty if the scan has no order, and so cannot go on after a row. */
   readonly key: readonly string[]
   /** The rows that are not read yet, up to the row `last`. */
@@ -29,7 +30,7 @@ export async function scanOf(
   catalog: Catalog,
   context: Context,
   listed: ListedTable,
-  { after, filter }: Partial<TableState> = {},
+  { after, filter, isRepeat = false }: Partial<TableState> = {},
 ): Promise<TableScan> {
   const { settings, properties } = context
   const described = await catalog.describe(listed)
@@ -72,6 +73,7 @@ export async function scanOf(
   }
   return {
     table,
+    isRepeat,
     key,
     placeOf,
     rows: (limit, last) => select('ASC', limit, last),

@@ -19,6 +19,8 @@ export type TableState = {
   readonly lsn: number
   /** The snapshot that the table still needs. */
   readonly read: 'blocking' | 'incremental' | null
+  /** The topic has had all rows of this snapshot before, perhaps with other values. */
+  readonly isRepeat: boolean
   /** SQL that limits this snapshot. */
   readonly filter: string | null
   /** The key of the last row that it has read, as JSON. */
@@ -44,7 +46,8 @@ export type TableState = {
 
 /** Ends a request whose user has emptied the copies. Any other snapshot leaves their stale rows. */
 const EMPTIED = ' emptied'
-const NOT_READING = { read: null, filter: null, after: null }
+const WHOLE_TOPIC = { isWhole: true, topicId: null }
+const NOT_READING = { read: null, isRepeat: false, filter: null, after: null }
 const BLANK: TableState = {
   oid: 0,
   shape: '',
@@ -149,10 +152,18 @@ export class TableStates {
     const filter = read && former !== wanted ? former && wanted && `(${former}) OR (${wanted})` : wanted
     this.update(table, {
       read: kind ?? read ?? 'incremental',
+      isRepeat: false,
       filter,
       after: null,
       ...(!filter && { lacks: null }),
     })
+  }
+
+  /** For rows that the topic has had. A snapshot that is under way may still owe it others. */
+  repeatReading(table: string): void {
+    const { read, isRepeat } = this.get(table)!
+    this.beginReading(table)
+    this.update(table, { isRepeat: !read || isRepeat })
   }
 
   endReading(table: string): void {
@@ -163,12 +174,15 @@ export class TableStates {
     for (const [table, state] of this.all()) {
       const request = this.#requestFor(table)
       if (request === null || request === state.request) continue
+      const { confirms, reads = true } = this.#context.offsets.get({ server: this.#server, snapshot: table })!
       if (String(request).endsWith(EMPTIED)) this.emptied.add(table)
       this.update(table, {
         request,
-        ...(this.emptied.has(table) && { stale: null, isWhole: true, topicId: null }),
+        // A user who confirms a table has said nothing about its topic.
+        ...(confirms && (state.stale ? { stale: null } : WHOLE_TOPIC)),
+        ...(this.emptied.has(table) && { stale: null, ...WHOLE_TOPIC }),
       })
-      this.beginReading(table)
+      if (reads) this.beginReading(table)
     }
   }
 
@@ -197,7 +211,7 @@ export class TableStates {
 export function snapshotRequests(
   { 'topic.prefix': server }: Settings,
   stored: readonly Position[],
-  { tables, areEmptied }: SnapshotWish,
+  { tables, areEmptied, areConfirmed }: SnapshotWish,
 ): Position[] {
   const known = stored
     .filter(({ partition, offset }) => partition['server'] === server && offset['oid'])
@@ -208,8 +222,19 @@ export function snapshotRequests(
     throw new Error(
       `The connector has not captured a table ${unknown} so far. It has: ${known.sort().slice(0, 50).join(', ') || 'none'}.`,
     )
-  return wanted.map((snapshot) => ({
-    partition: { server, snapshot },
-    offset: { request: randomUUID() + (areEmptied ? EMPTIED : '') },
-  }))
+  const offsetOf = (field: string, table: string): Flat | undefined =>
+    stored.find(({ partition }) => partition['server'] === server && partition[field] === table)?.offset
+  return wanted.map((table) => {
+    // A table has one request, so it keeps what the task has not taken yet. Release 0.5 takes each request for a snapshot.
+    const last = offsetOf('snapshot', table)
+    const waiting = last?.['request'] === offsetOf('table', table)!['request'] ? undefined : last
+    return {
+      partition: { server, snapshot: table },
+      offset: {
+        request: randomUUID() + (areEmptied ? EMPTIED : ''),
+        confirms: Boolean(areConfirmed ?? waiting?.['confirms']),
+        reads: !areConfirmed || (waiting !== undefined && waiting['reads'] !== false),
+      },
+    }
+  })
 }

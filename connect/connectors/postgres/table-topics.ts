@@ -1,10 +1,11 @@
 /** Keeps each table's topic equal to the table for a reader that starts at its beginning, or says that it is not. */
+import { SUPERSEDED } from '../../../common/change-headers.ts'
 import type { Fields, Position, Schema, SourceRecord } from '../../plugin/data.ts'
 import type { SourceItem, TopicFacts } from '../../plugin/plugins.ts'
 import { CaptureError } from './advice.ts'
 import type { Catalog, ListedTable } from './catalog.ts'
 import type { Drift } from './drift.ts'
-import { Events } from './events.ts'
+import { Events, flagHeader } from './events.ts'
 import { fullName, type TableName, topicOf } from './names.ts'
 import { type Context, ON_DRIFT } from './settings.ts'
 import type { TableStates } from './table-states.ts'
@@ -52,6 +53,7 @@ export class TableTopics {
 
   /** The event has a placeholder, because the row is gone by now, or will be read again. */
   markPartial(record: SourceRecord): void {
+    Object.assign(record, { headers: [flagHeader(SUPERSEDED), ...(record.headers ?? [])] })
     // A reader of the transactions' topic waits for each event that is counted there.
     if (!this.#context.settings['provide.transaction.metadata']) this.#partial.add(record)
   }
@@ -118,7 +120,7 @@ export class TableTopics {
     if (!state || !preview) return
     if (preview.format === undefined)
       this.#context.log.warn(
-        `A transform replaces the key of ${table}, so the task cannot check that its bytes stay the same. After a migration of that key's columns, empty the copies, and ${this.#drift.command([table], true)} To get the check, use message.key.columns instead.`,
+        `A transform replaces the key of ${table}, so the task cannot check that its bytes stay the same. To get the check, use message.key.columns instead. Only if a migration has changed that key, ${this.#drift.rebuildAdvice([table])}`,
       )
     const keyFormat = preview.format ?? state.keyFormat
     const hasOwnTopic = preview.topic === record.topic && preview.format !== undefined && !mayBeNull(record)
@@ -163,8 +165,8 @@ export class TableTopics {
     const snapshot = `wait until the sinks have no lag, and ${this.#drift.command([table], true)} That deletes the topic's records first. Copies that are right can stay as they are, but reset each Streams application that reads the topic with captured().`
     return {
       permission: `The task cannot check that the topic ${topic} keeps all rows of ${table}. ${grant(topic)}`,
-      cleanup: `Retention deletes old records of the topic ${topic}, so a reader that starts late lacks rows of ${table}. ${alter(topic)} Then ${snapshot} To keep the topics as logs of events, set topic.creation.default.cleanup.policy=delete.`,
-      rows: `The topic ${topic} may lack rows or large values of ${table}, or have rows that are gone. A reader that starts late would then differ from the table. To write the topic again, ${snapshot}`,
+      cleanup: `Retention deletes old records of the topic ${topic}, so a reader that starts late lacks rows of ${table}. To keep the topics as logs of events, set topic.creation.default.cleanup.policy=delete. To make it a copy of the table instead: ${alter(topic)} Then ${snapshot}`,
+      rows: `The topic ${topic} may lack rows or large values of ${table}, or have rows that are gone. A reader that starts late would then differ from the table. If the topic is complete, as after a move by mirror, ${this.#drift.confirmAdvice([table])} Otherwise ${snapshot}`,
     }[problem]
   }
 
@@ -182,9 +184,9 @@ export class TableTopics {
     if (outcome === 'done') return log.info(`Deleted the older records of the topic ${topic}.`)
     const cure =
       !facts || !(isCopy || this.#mayCompact(table))
-        ? 'Delete them with kafka-delete-records. Then ask for a snapshot of each table in that topic.'
+        ? 'Delete them with kafka-delete-records, which takes that history from all readers. Then ask for a snapshot of each table in that topic.'
         : `${outcome === 'policy' ? alter(topic) : `${grant(topic)} Or stop the connector, delete the records as an administrator with kafka-delete-records, and resume it.`} Then ${this.#drift.command([table], true)}`
-    const text = `The topic of ${table} keeps its older records, so a reader that starts at its beginning gets rows that are gone. That is right for a log of events. For a copy of the table, they must go. ${cure} Afterwards, dismiss this warning.`
+    const text = `The topic of ${table} keeps its older records, so a reader that starts at its beginning gets rows that are gone. For a log of events, nothing is wrong. For a copy of the table, they must go. ${cure}`
     if (this.#repairs || isCopy) reportLoss(`records of ${table}`, text)
     else log.warn(text)
   }
@@ -199,7 +201,7 @@ export class TableTopics {
   }
 
   #stale(table: string, why: string): void {
-    if (this.#states.get(table)!.stale) return
+    if (this.#states.get(table)!.stale?.includes(why)) return
     this.#drift.stale(table, why, 0)
     this.#drift.show()
   }
@@ -214,7 +216,7 @@ const mayBeNull = ({ keySchema }: SourceRecord): boolean =>
   keySchema?.type === 'struct' && keySchema.fields.some(({ schema }) => schema.optional)
 
 const alter = (topic: string): string =>
-  `Run kafka-configs --bootstrap-server BROKER --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],retention.ms=-1,retention.bytes=-1,delete.retention.ms=${COMPACTED['delete.retention.ms']}'.`
+  `Run kafka-configs --bootstrap-server BROKER --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],retention.ms=-1,retention.bytes=-1,delete.retention.ms=${COMPACTED['delete.retention.ms']}'. Compaction then deletes all but the last event of each row.`
 
 const grant = (topic: string): string =>
   `Grant the connector's Kafka user the permissions DescribeConfigs and Delete on the topic ${topic}.`

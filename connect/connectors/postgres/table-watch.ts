@@ -1,7 +1,7 @@
 /** Compares the catalog with the stored states: at the start, by the clock, and when the slot names an unknown table or column. */
 import { CaptureError } from './advice.ts'
 import { allTables, type ListedTable, withoutDoubles } from './catalog.ts'
-import type { Drift } from './drift.ts'
+import { AND, type Drift } from './drift.ts'
 import { HiddenColumns } from './hidden-columns.ts'
 import { fullName, isCaptured, isSignalTable, topicOf } from './names.ts'
 import type { Relation } from './pgoutput.ts'
@@ -249,7 +249,7 @@ export class TableWatch {
     if (lsn >= this.lsn) await this.look()
     const state = states.get(table)
     if (!state) states.update(table, { oid })
-    else if (state.oid !== 0 && state.oid !== oid && !state.stale) {
+    else if (state.oid !== 0 && state.oid !== oid && !state.stale?.includes('was replaced')) {
       this.#drift.stale(table, 'was replaced by another table', Math.max(lsn + 1, this.lsn))
       this.show()
     }
@@ -321,7 +321,7 @@ export class TableWatch {
     if (former) return `has the topic that ${former[0]} had`
     // A renamed table may have had events under its new name, and then a gap.
     const renamed = all.find(([, state]) => state.oid === oid && state.shape)
-    return renamed && whyStale(JSON.parse(renamed[1].shape) as Shape, now)
+    return renamed && whyStale(JSON.parse(renamed[1].shape) as Shape, now).join(AND)
   }
 
   #passOids({ all }: Look): void {
@@ -341,7 +341,7 @@ export class TableWatch {
         : []
     this.#states.update(table, { shape })
     if (!now.membership) return
-    const [stale, columns] = [whyStale(before, now), changedColumns(before, now)]
+    const [stale, columns] = [whyStale(before, now).join(AND), changedColumns(before, now)]
     if (stale) this.#drift.stale(table, stale, lsn)
     // An earlier release has not stored the format of the keys, so the next record cannot show that it has changed.
     else if (keyColumns === null && this.#states.isInherited(table) && hasOtherKeyFields(before, now))
@@ -350,11 +350,14 @@ export class TableWatch {
     const mayHaveBeenUnlogged =
       this.#last.publication.hasAll && columns.length === 0 && rewritten(before, now).length > 0
     if (mayHaveBeenUnlogged && !stale && !wasStale) {
-      const text = `${table} was rewritten. VACUUM FULL does no harm. But if the table was UNLOGGED for a while, empty its copies, and ask for a snapshot with emptied=true.`
+      const text = `${table} was rewritten. After VACUUM FULL or pg_repack, nothing is wrong. Only if rows changed while it was UNLOGGED, ${this.#drift.rebuildAdvice([table])}`
       if (settings[ON_DRIFT] === 'repair') reportLoss(table, text)
       else if (settings[ON_DRIFT] === 'warn') log.warn(text)
     }
-    if (before.membership !== now.membership)
+    // The task continues only after the user has confirmed that no row is missing, or has asked for a snapshot.
+    if (before.membership !== now.membership && settings[ON_DRIFT] === 'repair')
+      this.#states.repeatReading(table)
+    else if (before.membership !== now.membership)
       this.#readByItself(table, 'has changed while it was not published', lsn)
     if (columns.length > 0)
       this.#drift.lacks(table, `has other values in ${columns.join(', ')} after a migration`, lsn)
@@ -370,8 +373,9 @@ export class TableWatch {
 
   /** If the settings keep snapshots from the table, it has drift instead. */
   #readByItself(table: string, why: string, lsn: number): void {
-    if (this.#takesSnapshots && (this.#context.settings['snapshot.include.collection.list']?.(table) ?? true))
-      this.#states.beginReading(table)
-    else this.#drift.lacks(table, why, lsn)
+    const { settings } = this.#context
+    const mayRead = this.#takesSnapshots && (settings['snapshot.include.collection.list']?.(table) ?? true)
+    if (!mayRead) this.#drift.lacks(table, why, lsn)
+    if (mayRead || settings[ON_DRIFT] === 'repair') this.#states.beginReading(table)
   }
 }

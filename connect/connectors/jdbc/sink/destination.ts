@@ -28,6 +28,7 @@ type KeyColumn = { readonly isKey: true; readonly length: number | undefined }
 /** Postgres would cut a longer name, and then not find it. */
 const LONGEST_NAME_BYTES = 63
 const READ_AGAIN = 'let the source read the table again (POST /connectors/SOURCE/snapshot?table=SCHEMA.TABLE)'
+const REBUILD = `accept the loss of data that only the copy has, run this, and then ${READ_AGAIN}`
 
 /** The most characters for each text of a key. MySQL has 3,072 bytes for a key, and counts 4 for a character. */
 const keyLength = (texts: number): number => Math.floor(750 / Math.max(1, texts))
@@ -271,7 +272,7 @@ export class Destination {
     const sql = this.#table!.keys?.some((key) => key.includes(name))
       ? `DROP TABLE ${this.#name}`
       : `${alter} DROP COLUMN ${this.#database.quote(name)}; ${alter} ADD ${this.#database.quote(name)} ${this.#typeOf(entry)}`
-    return `If the source has changed the type of ${name}, change it here too. Or run this, and then ${READ_AGAIN}: ${sql}`
+    return `If the source has changed the type of ${name}, change it here too. Or ${REBUILD}: ${sql}`
   }
 
   async dropNotNull(column: TableColumn): Promise<void> {
@@ -314,7 +315,7 @@ export class Destination {
     )
       return
     throw new WrongTable(
-      `An upsert needs a unique key on (${names.join(', ')}), and ${this.#name} has none. Add it, or correct pk.fields. If the source has changed its key, run this, and then ${READ_AGAIN}: DROP TABLE ${this.#name}`,
+      `An upsert needs a unique key on (${names.join(', ')}), and ${this.#name} has none. Add it, or correct pk.fields. If the source has changed its key, ${REBUILD}: DROP TABLE ${this.#name}`,
     )
   }
 
@@ -399,7 +400,7 @@ export class Destination {
     flag(
       `trigger ${this.#name}`,
       trigger &&
-        `The trigger ${trigger} of ${this.#name} may change the rows of the copy. Drop it, and ${READ_AGAIN}. If you want the trigger, set auto.create=false.`,
+        `The trigger ${trigger} of ${this.#name} may change the rows of the copy. If you want the trigger, set auto.create=false. Otherwise drop it, and ${READ_AGAIN}.`,
     )
     if (this.#table?.canRollBack === false && settings['exactly.once'])
       throw new Error(
@@ -436,7 +437,7 @@ export class Destination {
     const missing = `The table ${this.#name} has no column ${entry.name}.`
     if (isKey)
       throw new (isTolerant(this.#context) ? BadRecord : WrongTable)(
-        `${missing} Add it, or correct pk.fields. If the source has renamed it, rename it here too. If the source has changed its key, run this, and then ${READ_AGAIN}: DROP TABLE ${this.#name}`,
+        `${missing} Add it, or correct pk.fields. If the source has renamed it, rename it here too. If the source has changed its key, ${REBUILD}: DROP TABLE ${this.#name}`,
       )
     if (!this.#context.settings['auto.evolve'] || !entry.schema)
       throw new BadRecord(

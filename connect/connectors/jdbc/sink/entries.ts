@@ -40,7 +40,7 @@ function valueEntries({ value, valueSchema: schema }: SinkRecord, settings: Sink
   if (value === null) {
     if (settings['delete.enabled']) return []
     throw new BadRecord(
-      'The record is a tombstone. Set delete.enabled=true and pk.mode=record_key, or drop tombstones with the transform Filter.',
+      'The record is a tombstone. To keep its row, drop tombstones with the transform Filter. To delete the row, set delete.enabled=true and pk.mode=record_key.',
     )
   }
   if (typeof value === 'string') return [{ name: settings['string.output.value.column.name'], value, schema }]

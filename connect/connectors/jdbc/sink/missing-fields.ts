@@ -46,7 +46,7 @@ export class MissingFields {
       )
       const kept = columns.filter((_, index) => Number(counts![index]) > 0)
       const textOf = (names: string): string =>
-        `A record of ${changes[from]!.record.origin.topic} has no field for ${names}, so a row of ${table} has kept its former value. If each record is a whole row, as from Streams, set missing.fields=null and reset the connector's offsets. If records are partial updates, or the database fills that column, set missing.fields=keep.`
+        `A record of ${changes[from]!.record.origin.topic} has no field for ${names}, so a row of ${table} has kept its former value. If records are partial updates, or the database fills that column, set missing.fields=keep. If each record is a whole row, as from Streams, set missing.fields=null and reset the connector's offsets. That writes all records again, and replaces such values with NULL.`
       const stale = kept.filter((name) => !mayBeDefault.has(name))
       if (stale.length > 0) {
         this.#warnedTables.add(table)

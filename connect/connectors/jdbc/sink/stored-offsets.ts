@@ -4,6 +4,7 @@
  * A task that gets a partition first writes its own id into that row. A transaction first locks the row and checks the id. So a
  * former owner either commits before the new one reads the offset, or fails. The timestamp of the last record follows the id.
  */
+import { REFILL_COPY } from '../../../plugin/advice.ts'
 import { randomUUID } from 'node:crypto'
 
 import type { SinkRecord, TopicPartition } from '../../../plugin/data.ts'
@@ -128,7 +129,7 @@ export class StoredOffsets {
     if (!isCopy(settings)) return log.warn(text)
     reportLoss(
       `topic ${topic}`,
-      `${text} If the former topic had unread records, the copy lacks their changes. Then empty its table, and let the source read it again (POST /connectors/SOURCE/snapshot?table=SCHEMA.TABLE).`,
+      `${text} If the former topic had unread records, the copy lacks their changes. ${REFILL_COPY}`,
     )
   }
 

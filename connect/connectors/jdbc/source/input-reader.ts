@@ -102,7 +102,7 @@ export class InputReader {
     this.#checkpoints = [now]
     this.#context.reportLoss(
       this.#input.name,
-      `The source has missed at least ${missed} of the rows of ${this.#input.name} ${range}, because they appeared after it had read later rows. To read them, reset the connector's offsets. To prevent this, use mode=timestamp+incrementing and raise timestamp.delay.interval.ms (docs/connectors/jdbc.md#slow-transactions).`,
+      `The source has missed at least ${missed} of the rows of ${this.#input.name} ${range}, because they appeared after it had read later rows. To prevent this, use mode=timestamp+incrementing and raise timestamp.delay.interval.ms (docs/connectors/jdbc.md#slow-transactions). To read the missed rows, reset the connector's offsets, which writes all other rows a second time.`,
     )
   }
 
@@ -128,7 +128,7 @@ export class InputReader {
     flag(
       this.#purpose,
       isDoubtful
-        ? `The server is at ${offsetText(seconds)}, and ${time} of ${this.#input.name} has no zone. The task takes its times as UTC. If that is right, set db.timezone=UTC. Otherwise set db.timezone to their zone, and reset the connector's offsets.`
+        ? `The server is at ${offsetText(seconds)}, and ${time} of ${this.#input.name} has no zone. The task takes its times as UTC. If that is right, set db.timezone=UTC. Otherwise set db.timezone to their zone, and reset the connector's offsets, which writes all rows a second time.`
         : undefined,
     )
     return isDoubtful ? BigInt(Math.min(0, seconds)) * 1_000_000n : 0n

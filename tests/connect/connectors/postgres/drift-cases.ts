@@ -133,6 +133,34 @@ export function driftCases(serverOf: () => PostgresServer): void {
       expect(await start(REPAIR, await stop(task)).take(1)).toEqual([event])
     })
 
+    test('a harmless reason does not hide another one', async () => {
+      const task = await after(`TRUNCATE t; ALTER PUBLICATION ${name} DROP TABLE t`, REPAIR)
+      await expect(task.take(9)).rejects.toThrow('was truncated, and was missing from the publication')
+    })
+
+    test('a confirmation keeps a request for a snapshot that still waits', async () => {
+      const task = await (
+        await after('ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (n)')
+      ).streaming()
+      const stored = await withRequest(task)
+      const wish = { tables: ['*'], areEmptied: false, areConfirmed: true } as const
+      const next = start({}, [
+        ...stored,
+        ...postgresConnector.snapshotRequests!(task.context.settings, stored, wish),
+      ])
+      expect(flagsOf(await next.streaming())).toBe('')
+      expect(await next.take(1)).toEqual(['r 1,5'])
+    })
+
+    test.each([
+      ['ALTER TABLE t ADD s int DEFAULT 3', true],
+      ['CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (1)', false],
+    ])('only a row that its topic has had is marked as repeated: %s', async (sql, isRepeat) => {
+      const task = await after(sql, REPAIR)
+      await task.take(1)
+      expect(task.records[0]!.headers!.some(({ key }) => key === '__brokerkit.repeated')).toBe(isRepeat)
+    })
+
     test('migrations that change no value cause no warning', async () => {
       const task = await after(
         `ALTER TABLE t ADD s text; ALTER TABLE t ALTER s SET DEFAULT 'new', DROP n; INSERT INTO t VALUES (2)`,
@@ -247,7 +275,7 @@ export function driftCases(serverOf: () => PostgresServer): void {
         'ALTER TABLE t RENAME TO v; UPDATE v SET n = 6; DROP TABLE v; CREATE TABLE v (id int PRIMARY KEY)',
         REPAIR,
       )
-      await expect(task.take(9)).rejects.toThrow(/public.v was replaced.*without emptying the copies/)
+      await expect(task.take(9)).rejects.toThrow(/public.v was replaced.*confirm\?table=public.v/)
     })
 
     test('repair reads all tables after an offset without their states, and warns of a table that was unlogged', async () => {
