@@ -12,8 +12,12 @@ export interface Meaning {
   readonly base64Scale?: number
 }
 
-/** The fields of a record by their names. An array has the meaning of its items. */
-export type Members = readonly (readonly [name: string, meaning: Meaning | undefined])[]
+/** The fields of a record by their names. An array has the meaning of its items. `absent` is the value for an older record without the field. */
+export type Members = readonly (readonly [
+  name: string,
+  meaning: Meaning | undefined,
+  absent?: () => unknown,
+])[]
 
 /** A date is a timestamp in days. A timestamp without a time zone counts as UTC. */
 type TimeKind = 'timestamp' | 'time of day' | 'duration'

@@ -19,10 +19,10 @@ import { Comparison } from './compare.ts'
 import { decoderOf } from './decode.ts'
 import { encode } from './encode.ts'
 import { exampleOf } from './example.ts'
-import { jsonOfValue, valueOfJson } from './json.ts'
+import { defaultOf, jsonOfValue, valueOfJson } from './json.ts'
 import { meaningOfType } from './logical.ts'
 import { dataError, MAX_DEPTH, pathOf } from './misfit.ts'
-import { isNamed, type Type } from './model.ts'
+import { isNamed, type Field, type Type } from './model.ts'
 import { parseSchema } from './parse.ts'
 import { jsonOfType, prettyText } from './print.ts'
 
@@ -124,8 +124,13 @@ function codecOf(writer: Type, reader: Type, warn: CodecOptions['warn']): Codec 
 function membersOf(record: Type, field?: string): Members {
   const fields = record.kind === 'record' ? record.fields : []
   return field === undefined
-    ? fields.map(({ name, type }) => [name, meaningOfType(itemOf(type))])
+    ? fields.map((one) => [one.name, meaningOfType(itemOf(one.type)), () => absentValueOf(one)])
     : fields.flatMap(({ name, type }) => (name === field ? membersOf(itemOf(type)) : []))
+}
+
+function absentValueOf(field: Field): unknown {
+  if (field.type.kind === 'union' && field.type.branches.some(({ kind }) => kind === 'null')) return null
+  return field.default === undefined ? undefined : defaultOf(field)
 }
 
 /** Looks through arrays, and through unions with null. */
