@@ -6,6 +6,7 @@ import { STOP_TIMEOUT_MS, type StopOptions, withStop } from '../client/stop-sign
 import { StreamsError } from './errors.ts'
 import { pack } from './packed.ts'
 import { explained, withResetAdvice } from './runtime/failures.ts'
+import { previewInputs } from './runtime/preview.ts'
 import { Queries, StoreUnavailableError } from './runtime/queries.ts'
 import { type QueryServer, serveQueries } from './runtime/query-server.ts'
 import { Schemas } from './runtime/schemas.ts'
@@ -194,6 +195,7 @@ export class KafkaStreams {
       })
       await around.topics.prepare(around.folder.formerNote.changelogs ?? [])
       await around.schemas.open()
+      await previewInputs(around, this.#stop.signal)
       if (settings.maxIdleMs >= 0)
         for (const { order } of topology.subtopologies)
           order.warnings.forEach((warning) => settings.warnUntilAccepted(warning))

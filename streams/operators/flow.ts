@@ -69,9 +69,15 @@ export function read(
   graph: Graph,
   name: string,
   topics: readonly TopicPlan[],
-  { key = text, value = text, timestamp, table }: Settings & Pick<SourceNode, 'timestamp' | 'table'>,
+  {
+    key = text,
+    value = text,
+    timestamp,
+    table,
+    preview,
+  }: Settings & Pick<SourceNode, 'timestamp' | 'table' | 'preview'>,
 ): Flow {
-  const node = graph.add({ kind: 'source', name, topics, key, value, timestamp, table })
+  const node = graph.add({ kind: 'source', name, topics, key, value, timestamp, table, preview })
   return { graph, node, key, value, sources: [node], placedBy: [placementOf(key)], gates: [] }
 }
 

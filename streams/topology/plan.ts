@@ -76,6 +76,8 @@ export interface SourceNode {
   readonly timestamp?: ((record: StreamRecord) => number) | undefined
   /** Set if `builder.table` reads the topic. */
   readonly table?: 'plain' | 'captured' | undefined
+  /** Gets the last value of each partition of a topic when the application starts, the newest first. */
+  readonly preview?: ((last: readonly (Place & { readonly value: Buffer })[]) => void) | undefined
 }
 
 export interface ProcessorNode {

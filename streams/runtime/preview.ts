@@ -1,0 +1,61 @@
+/** Shows a source the last records of its topics before it reads the first. */
+import { type ConsumedRecord, Consumer, LATEST, listOffsets } from '../../client/api.ts'
+import { reasonOf } from '../errors.ts'
+import type { Surroundings } from './surroundings.ts'
+
+/** Enough to get past a tombstone and the markers of transactions. */
+const LAST_OFFSETS = 16
+/** A partition without a leader must not hold up the others. */
+const TIMEOUT_MS = 10_000
+
+export async function previewInputs(around: Surroundings, stop: AbortSignal): Promise<void> {
+  const sources = around.topology.subtopologies.flatMap(({ nodes }) =>
+    nodes.filter((node) => node.kind === 'source'),
+  )
+  for (const { topics, preview, value } of sources)
+    for (const { name } of preview ? topics : [])
+      try {
+        const signal = AbortSignal.any([stop, AbortSignal.timeout(TIMEOUT_MS)])
+        const last = await lastRecordsOf(around, name, signal)
+        await value.schemas?.prepare(
+          last.map((record) => record.value),
+          signal,
+        )
+        if (last.length > 0) preview!(last.sort((a, b) => b.timestamp - a.timestamp))
+      } catch (error) {
+        if (stop.aborted) return
+        around.settings.warn(
+          `The last record of topic ${name} cannot be read, so older rows lack the columns that were added later: ${reasonOf(error)}`,
+        )
+      }
+}
+
+async function lastRecordsOf({ cluster, topics }: Surroundings, topic: string, signal: AbortSignal) {
+  const partitions = Array.from({ length: topics.countOf(topic) }, (_, partition) => ({
+    topic,
+    partition,
+    timestamp: LATEST,
+  }))
+  const ends = (await listOffsets(cluster, partitions, { signal })).flatMap((end) => (end.error ? [] : end))
+  const last = new Map<number, ConsumedRecord & { value: Buffer }>()
+  const consumer = new Consumer(cluster, {
+    autoOffsetReset: 'earliest',
+    readCommitted: false,
+    fetchMaxWaitMs: 10,
+    onWarning() {},
+  })
+  try {
+    consumer.assign(ends)
+    for (const end of ends) consumer.seek(end, Math.max(0, end.offset - LAST_OFFSETS))
+    while (
+      ends.some((end) => consumer.lag(end) !== 0 && (last.get(end.partition)?.offset ?? -1) < end.offset)
+    ) {
+      signal.throwIfAborted()
+      for (const record of await consumer.poll({ timeoutMs: 10, signal }))
+        if (record.value) last.set(record.partition, record as ConsumedRecord & { value: Buffer })
+    }
+    return [...last.values()]
+  } finally {
+    await consumer.close()
+  }
+}
