@@ -5,13 +5,15 @@ import { CONNECT_DECIMAL, type Meaning, meaningOf, type Members } from '../commo
 import { refillAdvice } from './reset-advice.ts'
 import { ExactJson, exactNumber, type Serde, shown, text } from './serdes.ts'
 
-type Fields = Record<string, unknown>
+export type Fields = Record<string, unknown>
 
 /** The parts of JsonConverter's schema that change how a value is read. */
 interface Schema {
   readonly type?: string
   readonly name?: string
   readonly field?: string
+  readonly optional?: boolean
+  readonly default?: unknown
   readonly fields?: readonly Schema[]
   readonly items?: Schema
   readonly parameters?: { readonly scale?: string }
@@ -42,7 +44,7 @@ const UNAVAILABLE_TEXTS = new Set([
   JSON.stringify({ [UNAVAILABLE]: UNAVAILABLE }),
 ])
 const WITHOUT_SCHEMA =
-  'The record has no schema, so captured() cannot tell a decimal from text, or days from milliseconds. Set schemas.enable=true for both converters, and take a snapshot with emptied=true. Or pass { schemaless: true }, and convert such columns yourself.'
+  'The record has no schema, so captured() cannot tell a decimal from text, or days from milliseconds. Pass { schemaless: true }, and convert such columns yourself. Or set schemas.enable=true for both converters, and take a snapshot with emptied=true, which deletes all records of a compacted topic.'
 
 /** Without a serde, it reads what JsonConverter writes. */
 export function keyDecoder(
@@ -61,34 +63,70 @@ export function keyDecoder(
   }
 }
 
+/** The decoded rows that a snapshot has read, as opposed to those of changes. */
+export const snapshotRows = new WeakMap<
+  Fields,
+  { readonly writtenMs: number; readonly isIncremental: boolean }
+>()
+
 /** The function returns null for a deleted row. */
 export function rowDecoder(
   serde: Serde<unknown> | undefined,
   isSchemaless: boolean,
-): (bytes: Buffer) => unknown {
+): (bytes: Buffer) => Fields | null {
   const read = readerOf(serde, isSchemaless)
   return (bytes) => {
     const { schema, payload } = read(bytes)
-    const { op, after, source } = Object(payload) as Fields
+    const { op, after, source, ts_ms: written } = Object(payload) as Fields
+    const origin = Object(source) as Record<string, string | undefined>
     if (payload === null || op === 'd') return null
     if (op === 't')
-      throw new Error(`The table was truncated, and its rows got no deletes. ${refillOf(source)}`)
+      throw new Error(
+        `The table was truncated, and its rows got no deletes. To keep them, start once with onError: 'skip'. Otherwise the state must be computed again. ${refillAdvice(origin['table'] && `${origin['schema']}.${origin['table']}`)} Then reset the application.`,
+      )
     if (typeof op !== 'string' || !isFields(after))
       throw new TypeError(
         `captured() needs a change event with the fields op and after, but got ${shown(plain(payload))}. Remove transforms such as ExtractNewRecordState from the connector.`,
       )
     const row = columnsOf(after, fieldOf(schema, 'after'), serde?.schemas?.membersOf?.(bytes, 'after'))
-    const missing = Object.keys(row).find((column) => isUnavailable(row[column]))
-    if (missing === undefined) return row
-    throw new Error(
-      `Column ${missing} has ${UNAVAILABLE} instead of its value. Set the connector's drift.handling.mode=repair, or give the table REPLICA IDENTITY FULL, so that each event has the whole row. ${refillOf(source)}`,
-    )
+    if (op === 'r')
+      snapshotRows.set(row, {
+        writtenMs: Number(plain(written)),
+        isIncremental: origin['snapshot'] === 'incremental',
+      })
+    return row
   }
 }
 
-function refillOf(source: unknown): string {
-  const { schema, table } = Object(source) as Record<string, string | undefined>
-  return `${refillAdvice(schema && table && `${schema}.${table}`)} Then reset the application.`
+/** The columns of an event, each with its value in a row from before the column: null, the default if it is NOT NULL, or undefined. */
+export function absentValuesOf(bytes: Buffer, serde: Serde<unknown> | undefined): Fields {
+  const { schema } = readerOf(serde, true)(bytes)
+  const values: Fields = {}
+  for (const [name, meaning, absent] of serde?.schemas?.membersOf?.(bytes, 'after') ?? [])
+    values[name] = absent && absent() === undefined ? undefined : valueOf(plain(absent?.()), meaning)
+  for (const column of fieldOf(schema, 'after')?.fields ?? [])
+    values[column.field!] = column.optional
+      ? null
+      : (plain(parse(JSON.stringify(column.default ?? null)), column) ?? undefined)
+  return values
+}
+
+/** A placeholder says that a large value has not changed. This puts the former value in its place, or throws. */
+export function fillPlaceholders(
+  row: Fields | null,
+  table = 'SCHEMA.TABLE',
+  former?: () => Fields | null,
+): Fields | null {
+  for (const column in row) {
+    if (!isUnavailable(row[column])) continue
+    const value = former?.()?.[column] ?? UNAVAILABLE
+    if (isUnavailable(value))
+      throw new Error(
+        `Column ${column} has ${UNAVAILABLE} instead of its value, and no table has stored an earlier value. Unless the connector has drift.handling.mode=repair, set that. Start once with onError: 'skip', which leaves out such updates. To get the current rows, call POST /connectors/NAME/snapshot?table=${table} on a Connect worker.`,
+      )
+    row[column] = value
+  }
+  return row
 }
 
 function readerOf(serde: Serde<unknown> | undefined, isSchemaless: boolean): (bytes: Buffer) => Message {
@@ -110,7 +148,9 @@ function readerOf(serde: Serde<unknown> | undefined, isSchemaless: boolean): (by
     if (!isSchemaless && parsed !== null && !(hasSchema(parsed) && parsed.schema))
       throw new TypeError(WITHOUT_SCHEMA)
     if (!hasSchema(parsed)) return { payload: parsed }
-    const { schema } = JSON.parse(written) as { schema: Schema }
+    const { schema } = ExactJson.parse(written, (name, value, { source }) =>
+      name === 'default' && typeof value === 'number' ? ExactJson.rawJSON(source!) : value,
+    ) as { schema: Schema }
     last = { prefix: `{"schema":${JSON.stringify(schema)},"payload":`, schema }
     return { schema, payload: parsed.payload }
   }

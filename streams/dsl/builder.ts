@@ -1,13 +1,15 @@
 /** Where a topology starts: the topics that it reads. */
-import { columnTypeCheck } from '../operators/column-types.ts'
-import { type Flow, read, repartition, type Settings, withTraits } from '../operators/flow.ts'
+import { type Newest, withAllColumns, withoutRepeats } from '../operators/captured-rows.ts'
+import { rowCheck } from '../operators/column-types.ts'
+import { type Flow, passOn, read, repartition, type Settings, step, withTraits } from '../operators/flow.ts'
 import { type Table, tableOf } from '../operators/tables.ts'
 import { synchronous } from '../operators/user-functions.ts'
 import { around, capturedKey, type Serde } from '../serdes.ts'
+import { keyValueLayout } from '../stores/layouts.ts'
 import { checkTime } from '../stores/typed-stores.ts'
 import { checkName, Graph } from '../topology/graph.ts'
 import { rowsTopicOf, type StreamRecord, type Topology } from '../topology/plan.ts'
-import { capturedRow, isCaptured } from './captured.ts'
+import { capturedRow, eventsOf } from './captured.ts'
 import { type Named, SERDES, settingsOf } from './options.ts'
 import { KStream, makeStream } from './stream.ts'
 import { GlobalKTable, KTable } from './table.ts'
@@ -37,9 +39,8 @@ export class StreamsBuilder {
     topics: string | readonly string[],
     options?: SourceOptions<K, V>,
   ): KStream<Given<K>, Given<V>> {
-    return new KStream(
-      this.#read('stream', [topics].flat(), settingsOf('stream', options, [...SERDES, 'timestamp'])),
-    )
+    const names = [...SERDES, 'timestamp', ...(eventsOf(options?.value) ? ['store'] : [])]
+    return new KStream(this.#read('stream', [topics].flat(), settingsOf('stream', options, names)))
   }
 
   table<K = string, V = string>(topic: string, options?: TableOptions<K, V>): KTable<Given<K>, Given<V>> {
@@ -50,7 +51,7 @@ export class StreamsBuilder {
     topic: string,
     options?: TableOptions<K, V>,
   ): GlobalKTable<Given<K>, Given<V>> {
-    if (isCaptured(options?.value))
+    if (eventsOf(options?.value))
       throw new TypeError(
         'globalTable() cannot read a captured table. Use table(), which joins with any number of partitions.',
       )
@@ -77,7 +78,7 @@ export class StreamsBuilder {
       method === 'table' ? flow : { ...flow, value: around(flow.value) },
       this.#graph.name('KTABLE-SOURCE', settings.name),
       store,
-      isCaptured(settings.value) ? columnTypeCheck(topic) : undefined,
+      eventsOf(settings.value) && rowCheck(topic),
     )
   }
 
@@ -96,17 +97,29 @@ export class StreamsBuilder {
       timeOf &&
       ((record: StreamRecord) =>
         checkTime(timeOf(record.value, record.key, record), 'The result of timestamp()'))
-    const hasEvents = isCaptured(settings.value)
-    const table = method !== 'table' ? undefined : hasEvents ? 'captured' : 'plain'
+    const events = eventsOf(settings.value)
+    const newest: Newest = new Map()
+    const table = method !== 'table' ? undefined : events ? 'captured' : 'plain'
     const flow = read(this.#graph, this.#graph.name('KSTREAM-SOURCE', settings.name), plans, {
       ...settings,
       timestamp,
       table,
+      ...(events && {
+        value: events.value,
+        preview: (last) =>
+          newest.set(last[0]!.topic, { last, absent: events.absentValuesOf(last[0]!.value) }),
+      }),
     })
-    if (!hasEvents) return flow
+    if (!events) return flow
+    const keys =
+      table || !settings.store
+        ? []
+        : [keyValueLayout({ name: settings.store, isNamed: true, key: capturedKey, value: capturedRow })]
+    const operator = withAllColumns(newest, table ? passOn : withoutRepeats(topics, keys[0]))
     // The converter's bytes have chosen the partitions. They include the key's schema, so no other step could find a key there.
     const rows = {
-      ...withTraits(flow, { operation: 'CAPTURED' }),
+      // The step takes no number, because the numbers of later steps are in the names of their topics.
+      ...step(withTraits(flow, { operation: 'CAPTURED' }), `${flow.node.plan.name}-rows`, operator, keys),
       key: capturedKey,
       value: capturedRow,
       placedBy: [],

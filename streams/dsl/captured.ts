@@ -1,11 +1,11 @@
 /** The options that read a topic of change events as its database table. */
-import { keyDecoder, rowDecoder } from '../change-events.ts'
+import { absentValuesOf, type Fields, fillPlaceholders, keyDecoder, rowDecoder } from '../change-events.ts'
 import { json, type Serde } from '../serdes.ts'
 import type { StreamRecord } from '../topology/plan.ts'
 import { type Named, SERDES, settingsOf } from './options.ts'
 
 export interface CapturedOptions<K, V> extends Named {
-  /** The name of the store, for queries. */
+  /** The name of the store, for queries. A stream keeps the keys of its rows there, so that no snapshot repeats a row. */
   readonly store?: string
   /** Reads the converter's keys, such as `avro(registry)`. Default: JsonConverter's. */
   readonly key?: Serde<unknown>
@@ -20,10 +20,17 @@ export interface CapturedOptions<K, V> extends Named {
 /** The form of captured rows in stores, internal topics and outputs. */
 export const capturedRow = json({ largeNumbers: 'bigint' })
 
-const eventSerdes = new WeakSet<Serde<unknown>>()
+interface Events {
+  /** It leaves placeholders to the next steps. */
+  readonly value: Serde<unknown>
+  readonly absentValuesOf: (bytes: Buffer) => Fields
+}
 
-export function isCaptured(value: Serde<unknown> | undefined): boolean {
-  return value !== undefined && eventSerdes.has(value)
+const eventSerdes = new WeakMap<Serde<unknown>, Events>()
+
+/** Undefined unless the serde comes from `captured()`. */
+export function eventsOf(value: Serde<unknown> | undefined): Events | undefined {
+  return value && eventSerdes.get(value)
 }
 
 /**
@@ -41,8 +48,16 @@ export function captured<V = Record<string, unknown>, K = unknown>(
   const key = serdeOf<K>(given.key, keyDecoder(given.key, schemaless), (id) =>
     typeof id === 'object' ? id : { id },
   )
-  const value = serdeOf<V>(given.value, rowDecoder(given.value, schemaless), (after) => ({ op: 'c', after }))
-  eventSerdes.add(value)
+  const decode = rowDecoder(given.value, schemaless)
+  const value = serdeOf<V>(
+    given.value,
+    (bytes) => fillPlaceholders(decode(bytes)),
+    (after) => ({ op: 'c', after }),
+  )
+  eventSerdes.set(value, {
+    value: { ...value, decode },
+    absentValuesOf: (bytes) => absentValuesOf(bytes, given.value),
+  })
   return { ...others, key, value }
 }
 

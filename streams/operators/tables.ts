@@ -182,7 +182,7 @@ export function tableOf(
     const check = rowCheck?.(context, isStored() ? store.layout : undefined)
     return (record) => {
       if (record.key === null) return context.drop('null')
-      check?.(record.value)
+      check?.(record)
       update(record)
     }
   })

@@ -1,6 +1,6 @@
 /** A real connector captures one table through each converter, and `captured()` must give the same row. */
 import { avro, jsonSchema, protobuf, SchemaRegistry } from '../../schemas/api.ts'
-import { captured } from '../../streams/api.ts'
+import { captured, KafkaStreams, StreamsBuilder } from '../../streams/api.ts'
 import { connectorOf } from '../connect/connectors/postgres/scenario.ts'
 import { recordsOf } from '../connect/support/records-of.ts'
 import { WorkerScene } from '../connect/support/worker-scene.ts'
@@ -8,6 +8,7 @@ import { postgres } from '../setup/postgres.ts'
 import { type PostgresServer, startPostgres } from '../support/postgres.ts'
 import { startTestRegistry } from '../support/registry.ts'
 import { describeWith } from '../support/requires.ts'
+import { waitUntil } from '../support/wait-until.ts'
 
 const scene = new WorkerScene()
 const DAY = Date.UTC(2026, 0, 2) * 1000
@@ -56,6 +57,62 @@ await describeWith(postgres, 'a captured row', (programs) => {
           absent: null,
         },
       ])
+    },
+    120_000,
+  )
+
+  test.each([
+    ['JsonConverter', undefined],
+    ['AvroConverter', avro],
+  ])(
+    'comes once in a stream, with the columns that were added later, with %s',
+    async (converter, serdeOf) => {
+      const { url } = scene.keep(await startTestRegistry(scene.bootstrap))
+      const { rest } = await scene.worker('standalone', {
+        'key.converter': converter,
+        'value.converter': converter,
+        'schema.registry.url': url,
+      })
+      const name = `added_${converter.toLowerCase()}`
+      const topic = `${name}.public.${name}`
+      await server.query(`CREATE TABLE ${name} (id int PRIMARY KEY); INSERT INTO ${name} VALUES (1)`)
+      await rest.put(
+        name,
+        connectorOf(server, name, {
+          'drift.handling.mode': 'repair',
+          'table.include.list': `public.${name}`,
+          'table.poll.interval.ms': '100',
+        }),
+      )
+      await scene.values(topic, 1)
+      await server.query(`ALTER TABLE ${name} ADD gone timestamptz, ADD paid boolean NOT NULL DEFAULT false,
+        ADD day date NOT NULL DEFAULT '2026-01-02', ADD price numeric(9, 2) NOT NULL DEFAULT 1.5, ADD big bigint NOT NULL DEFAULT 9007199254740993`)
+      await scene.values(topic, 2)
+      await server.query(`INSERT INTO ${name} VALUES (2)`)
+      const serde = serdeOf?.(new SchemaRegistry({ urls: url }))
+      const [builder, rows] = [new StreamsBuilder(), [] as Record<string, unknown>[]]
+      builder
+        .stream(topic, captured(serde && { key: serde, value: serde }))
+        .peek((row) => void rows.push(row))
+      const streams = new KafkaStreams(builder.build(), {
+        'application.id': name,
+        'bootstrap.servers': scene.bootstrap,
+        'state.dir': scene.folder,
+        onWarning() {},
+      })
+      scene.keep({ stop: () => streams.close() })
+      await streams.start()
+      await waitUntil(() => rows.some(({ id }) => id === 2), 'the stream has the new row', 60_000)
+      expect(rows).toEqual(
+        [1, 2].map((id) => ({
+          id,
+          gone: null,
+          paid: false,
+          day: DAY,
+          price: '1.50',
+          big: 9007199254740993n,
+        })),
+      )
     },
     120_000,
   )

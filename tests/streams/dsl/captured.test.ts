@@ -1,6 +1,6 @@
 import { uuidOf } from '../../../connect/connectors/unavailable-value.ts'
 import { avro, protobuf, SchemaRegistry } from '../../../schemas/api.ts'
-import { captured, StreamsBuilder, TestDriver, text } from '../../../streams/api.ts'
+import { captured, json, StreamsBuilder, TestDriver, text } from '../../../streams/api.ts'
 import { drive } from './drive.ts'
 
 const DECIMAL = { type: 'bytes', name: 'org.apache.kafka.connect.data.Decimal', parameters: { scale: '2' } }
@@ -49,7 +49,7 @@ test.each(
     JSON.stringify(one),
   ),
 )('the placeholder %s is no data', (column) => {
-  expect(() => value.decode(event(column))).toThrow(/Column c has .*table=public.t&emptied=true/)
+  expect(() => value.decode(event(column))).toThrow('Column c has __debezium_unavailable_value')
 })
 
 test('what is no row is refused', () => {
@@ -145,4 +145,46 @@ test('a column that gets another type causes one warning, also after a restart',
   expect(warnings).toEqual([])
   for (const id of [8, 9]) driver.input('in').pipe({ cents: '450' }, { key: id })
   expect(warnings).toEqual([expect.stringContaining('column cents of topic in as type string')])
+})
+
+test('a table keeps its stored value for a placeholder', () => {
+  const driver = drive((b) => b.table('in', captured({ store: 'rows' })))
+  driver.input('in').pipe({ n: 1, body: 'long' }, { key: 1 })
+  driver.input('in').pipe({ n: 2, body: String(UNAVAILABLE) }, { key: 1 })
+  expect(driver.store('rows').get(1)).toEqual({ n: 2, body: 'long' })
+})
+
+test('a stream leaves out a placeholder only if the connector says that another event follows', () => {
+  const driver = drive((b) => b.stream('in', captured()).to('out'))
+  const row = { body: String(UNAVAILABLE) }
+  driver.input('in').pipe(row, { key: 1, headers: { '__brokerkit.superseded': 'true' } })
+  expect(driver.output('out').readAll()).toEqual([])
+  expect(() => driver.input('in').pipe(row, { key: 1 })).toThrow('Column body has')
+})
+
+test('a column that stored rows lack causes a warning, and a snapshot updates them', () => {
+  const warnings: string[] = []
+  const driver = drive((b) => b.table('in', captured({ store: 'rows' })), {
+    onWarning: (message) => warnings.push(message),
+  })
+  driver.input('in').pipe({ n: 1 }, { key: 1 })
+  driver.crash()
+  for (const id of [2, 1]) driver.input('in').pipe({ n: 1, note: null }, { key: id })
+  expect(warnings).toEqual([expect.stringMatching(/column note .*undefined in earlier rows.*snapshot/)])
+  expect(driver.store('rows').get(1)).toEqual({ n: 1, note: null })
+})
+
+test('a join passes on the date 9999-12-31 with the serde that its error names', () => {
+  const row = value.decode(event('2932896', { type: 'int32', name: 'io.debezium.time.Date' }))
+  function joined(options: object): unknown {
+    const driver = drive((b) =>
+      b
+        .table('in', captured())
+        .leftJoin(b.table('other', captured()), (one) => one, { store: 'joined', ...options }),
+    )
+    driver.input('in').pipe(row, { key: 1 })
+    return driver.store('joined').get(1)
+  }
+  expect(() => joined({})).toThrow("json({ largeNumbers: 'bigint' })")
+  expect(joined({ value: json({ largeNumbers: 'bigint' }) })).toEqual({ c: 253402214400000000n })
 })

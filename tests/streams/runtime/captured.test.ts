@@ -70,10 +70,13 @@ test('a join by foreign key and a sum work with any partitions and key types, an
   expect(scene.warnings).toEqual([])
 })
 
-test('a row that lacks a value stops the application, with the command for the reset', async () => {
+test('a row that lacks a value stops the application, and its advice needs no reset', async () => {
   const topic = await scene.topic('in', 1, WHOLE)
   await scene.write(topic, [change(1, { text: '__debezium_unavailable_value' })])
-  expect(await scene.failureOf({}, copyOf(topic))).toMatch(new RegExp(`Column text .*${resetOf(topic)}$`))
+  expect(await scene.failureOf({}, copyOf(topic))).toMatch(/Column text .*Start once with onError: 'skip'/)
+  const rows = (await scene.start({ onError: 'skip' }, copyOf(topic))).store<number, { text: string }>('rows')
+  await scene.write(topic, [change(1, { text: 'read again' })])
+  await waitUntil(() => rows.get(1)?.text === 'read again', 'the table has the row')
 })
 
 const insert = (topic: string, ...ids: number[]) =>
@@ -305,4 +308,49 @@ test('the tokens of lasting warnings end them, also if other keys cause them', a
   expect(tokens).toHaveLength(2)
   expect(await warningsFor(2, tokens[0]!)).toEqual([tokens[1]])
   expect(await warningsFor(3, tokens.join(', '))).toEqual([])
+})
+
+describe('a stream of rows that a migration reads again', () => {
+  const read = (id: number, isRepeat = true) => ({
+    ...change(id, {}),
+    value: JSON.stringify({
+      schema: {},
+      payload: { op: 'r', after: { id }, ts_ms: Date.now(), source: { snapshot: 'incremental' } },
+    }),
+    headers: isRepeat ? { '__brokerkit.repeated': 'true' } : {},
+  })
+  async function follow(topic: string, options = {}) {
+    const ids: unknown[] = []
+    await scene.start(
+      {},
+      built((b) => b.stream(topic, captured(options)).peek((_, id) => void ids.push(id))),
+    )
+    return async (last: number) => {
+      await insert(topic, last)
+      await waitUntil(() => ids.includes(last), 'the stream is at the end')
+      return ids
+    }
+  }
+
+  test.each([
+    [0, {}, [1, 2]],
+    [2, {}, [1, 2]],
+    [1, { store: 'keys' }, [2, 1]],
+  ])('has each row once if the first %d records are gone, with %j', async (gone, options, ids) => {
+    const topic = await scene.topic('in', 1, WHOLE)
+    await scene.write(topic, [read(1, false), read(2, false), read(1), read(2)])
+    await cut(topic, gone)
+    const upTo = await follow(topic, options)
+    expect(await upTo(3)).toEqual([...ids, 3])
+    await scene.write(topic, [read(1), read(2), read(3)])
+    expect(await upTo(4)).toEqual([...ids, 3, 4])
+  })
+
+  test('warns if it cannot tell, and loses no row', async () => {
+    const topic = await scene.topic('in', 1, WHOLE)
+    await scene.write(topic, [read(1, false), read(2, false), read(1), read(2)])
+    await cut(topic, 1)
+    expect(await (await follow(topic))(3)).toEqual([2, 1, 2, 3])
+    expect(scene.warnings).toEqual([expect.stringContaining('may count them twice')])
+  })
 })

@@ -1,0 +1,84 @@
+/** The first step behind a captured topic. It keeps a migration from changing results. */
+import { REPEATED, SUPERSEDED } from '../../common/change-headers.ts'
+import { type Fields, snapshotRows } from '../change-events.ts'
+import type { Place } from '../errors.ts'
+import type { Layout } from '../stores/layouts.ts'
+import { hashOf } from '../topology/lineage.ts'
+import type { NodeContext, StreamRecord } from '../topology/plan.ts'
+import { rowCheck } from './column-types.ts'
+import type { Operator } from './flow.ts'
+
+/** By topic: the last records at the application's start, and the values of their columns in rows from before those columns. */
+export type Newest = Map<string, { readonly last: readonly Place[]; readonly absent: Fields }>
+
+const has = ({ headers }: StreamRecord, name: string): boolean => headers.some(({ key }) => key === name)
+
+/** Gives older rows the columns that were added later. */
+export function withAllColumns(newest: Newest, next: Operator): Operator {
+  return (context) => {
+    const forward = next(context)
+    return (record) => {
+      if (has(record, SUPERSEDED)) return
+      const [row, { topic, partition, offset }] = [record.value as Fields | null, context.place()!]
+      const { last = [], absent = {} } = newest.get(topic) ?? {}
+      // A later row lacks a column only because it was dropped.
+      if (row && !last.some((one) => one.partition === partition && one.offset < offset))
+        for (const column in absent)
+          if (!Object.hasOwn(row, column) && absent[column] !== undefined)
+            // After a rename, the row has its value under the former name, and the default would be wrong.
+            if (absent[column] === null || Object.keys(row).every((name) => name in absent))
+              row[column] = structuredClone(absent[column])
+      forward(record)
+    }
+  }
+}
+
+/** Leaves out the rows of a snapshot that the stream has had. Compaction may have left only the repeat, which must then pass. */
+export function withoutRepeats(topics: readonly string[], keys: Layout | undefined): Operator {
+  const checks = topics.map(rowCheck)
+  const warned = new Set<string>()
+  return (context) => {
+    const ownChecks = checks.map((check) => check(context, undefined))
+    const wasReading = readingTimeOf(context, topics)
+    function warn(message: string): void {
+      if (!warned.has(message)) context.warn(message)
+      warned.add(message)
+    }
+    return (record) => {
+      const { topic } = context.place()!
+      ownChecks[topics.indexOf(topic)]!(record)
+      const [read, isRepeat] = [snapshotRows.get(record.value as Fields), has(record, REPEATED)]
+      const isExact = keys !== undefined && record.key !== null
+      const isKnown = isExact ? noteKey(context, keys, record) : wasReading(read?.writtenMs ?? 0) && isRepeat
+      if (!read || !isKnown) context.forward(record)
+      if (isRepeat && isKnown)
+        warn(
+          `leaves out the rows of topic ${topic} that were read again after a migration, so that none counts twice. If you need their new values, read the topic with table().${isExact ? '' : ' If the topic was compacted before the stream had read a row, that row is missing. captured({ store }) prevents that.'}`,
+        )
+      else if (!isExact && (isRepeat || read?.isIncremental))
+        warn(
+          `passes on a snapshot of topic ${topic}, and cannot tell which rows it has had before. That does no harm to a copy, but a sum may count them twice. A stream that has captured({ store }) from its first record gets each row once.`,
+        )
+    }
+  }
+}
+
+/** Returns whether the store had the key. */
+function noteKey(context: NodeContext, store: Layout, { key, value, timestamp }: StreamRecord): boolean {
+  const [rows, packed] = [context.rows(store.name), store.keys.pack([context.place()!.topic, key])]
+  const isKnown = rows.get(packed) !== undefined
+  if (isKnown === (value === null))
+    rows.put(packed, store.values.packNullable(isKnown ? null : true), timestamp)
+  return isKnown
+}
+
+/** Call the result for each record. It says whether the stream began before that time, or before compaction took any first record. */
+function readingTimeOf(context: NodeContext, topics: readonly string[]): (timeMs: number) => boolean {
+  const id = hashOf(topics).slice(0, 5)
+  const [began, firsts] = [context.mark(`began:${id}`), context.mark(`firsts:${id}`)]
+  if (began.value < 0) began.value = context.now('wall')
+  return (timeMs) => {
+    if (context.place()!.offset === 0) firsts.value = Math.max(0, firsts.value) + 1
+    return began.value < timeMs || firsts.value >= topics.length
+  }
+}
