@@ -10,6 +10,8 @@ const lines = orders.leftJoin(
   (order, product) => ({
     // A column of the type numeric would come as a string.
     cents: Number(order.cents),
+    // Dates and times come as microseconds.
+    ordered_on: order.ordered_on,
     product: product?.name,
     category: product?.category,
     description: product?.description,

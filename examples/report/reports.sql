@@ -1,6 +1,7 @@
 CREATE TABLE order_lines (
   id bigint PRIMARY KEY,
   cents bigint NOT NULL,
+  ordered_on date,
   product text,
   category text,
   description text

@@ -9,7 +9,8 @@ CREATE TABLE products (
 CREATE TABLE orders (
   id serial PRIMARY KEY,
   product_id integer,
-  cents integer NOT NULL
+  cents integer NOT NULL,
+  ordered_on date NOT NULL DEFAULT current_date
 );
 
 INSERT INTO products (name, category) VALUES ('Green tea', 'drinks'), ('Coffee', 'drinks'), ('Teapot', 'kitchen');

@@ -19,8 +19,28 @@ export const VERSIONS = {
     counted: 'cents >= 500',
   },
   'without sums': { edit: [/^lines\s+\.groupBy[^]*\.to\('sales'\)/m, ''], counted: undefined },
+  'with filters on new columns': {
+    edit: [
+      /(orders)(?=\.leftJoin)|(entries)(?=\.groupBy)/g,
+      "$&.filter((row) => row.deleted_at === null && ('$1' !== '' || row.is_test === false))",
+    ],
+    counted: 'true',
+    listed: 'deleted_at IS NULL',
+    booked: 'deleted_at IS NULL AND NOT is_test',
+  },
 } as const
 export type Version = keyof typeof VERSIONS
+
+/** Only the topic of refunds gets compacted, so only its stream needs a store. Releases up to 0.5 have no such option. */
+const STREAMS = `
+for (const [name, store] of [['payments'], ['refunds', process.env.BROKERKIT_WORKERS_FROM ? undefined : 'refund-keys']]) {
+  const entries = builder.stream('shop.ledger.' + name, captured({ store }))
+  entries.groupBy(() => 'ledger.' + name, { name })
+    .aggregate(() => ({ cents: 0 }), (sum, row) => ({ cents: sum.cents + row.cents }), name)
+    .toStream()
+    .to('totals')
+}
+`
 
 /** 0.4 has no `captured`. This is what its users had to write for JsonConverter's events. */
 const CAPTURED_BY_HAND = `({ store }) => ({
@@ -57,6 +77,7 @@ export class ReportProcess {
     writeFileSync(
       file,
       tutorialFile('report.mjs')
+        .replace(/^(?=const streams)/m, STREAMS)
         .replace(pattern, replacement)
         .replace(/^import .*/m, imports),
     )

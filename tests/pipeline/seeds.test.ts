@@ -10,8 +10,8 @@ await describeWith(postgres, "the tutorial's report", (programs) => {
   beforeAll(async () => void (server = await startPostgres(programs)), 120_000)
   afterAll(() => server.stop())
 
-  test.each(seedsOr(SEED + 10, SEED + 11))(
-    'equals the query in Postgres with seed %d',
+  test.each(seedsOr(6, SEED + 10, SEED + 11))(
+    'equals the query in Postgres, and stops only for a cause, with seed %d',
     async (seed) => expect(await runTrial(seed, server)).toBeUndefined(),
     TRIAL_TIMEOUT_MS,
   )

@@ -16,9 +16,23 @@ export const MIGRATIONS = [
   'ALTER TABLE orders ALTER cents TYPE bigint USING cents * 2',
   'ALTER TABLE products ALTER category TYPE text USING upper(category)',
   'ALTER TABLE $t ADD $n int NOT NULL DEFAULT 7',
+  'ALTER TABLE $t ADD $n timestamptz',
+  'VACUUM FULL $t',
   'ALTER TABLE orders ALTER cents TYPE numeric(12)',
   'TRUNCATE $t',
 ]
+
+/** These tables get only inserts, and streams sum them. */
+export const LEDGERS = ['ledger.payments', 'ledger.refunds']
+export const inLedgers = (sql: string): string =>
+  LEDGERS.map((table) => sql.replaceAll('$t', table)).join(';')
+
+/** SQL for the rows in each result. Without `counted`, the application has no sums of orders. */
+export interface Conditions {
+  readonly counted: string | undefined
+  readonly listed?: string
+  readonly booked?: string
+}
 
 export interface Traffic {
   /** Orders lose their products, so a joined row omits fields. */
@@ -48,25 +62,29 @@ export async function write(
     UPDATE orders SET product_id = NULL WHERE ${hasOrphans} AND ${some(29)};
     UPDATE orders SET id = -id WHERE ${some(31)} AND -id NOT IN (SELECT id FROM orders);
     DELETE FROM orders WHERE ${some(13)}`)
+  await shop.db.query(inLedgers(`INSERT INTO $t (cents) SELECT n % 1000 FROM ${rows(PRODUCTS)}`))
   await shop.db.query('BEGIN; DELETE FROM orders; ROLLBACK')
 }
 
-/** `counted` is SQL for the orders in the sums. Without it, the application has no sums. */
 export async function reportDifference(
   shop: Application,
   reports: Destination,
-  counted: string | undefined,
+  { counted, listed = 'true', booked = 'true' }: Conditions,
 ): Promise<string | undefined> {
-  const joined = 'orders LEFT JOIN products ON products.id = product_id'
+  const joined = `orders LEFT JOIN products ON products.id = product_id WHERE ${listed}`
   const queries = [
     [
-      `SELECT orders.id, cents, name, category, md5(description) FROM ${joined}`,
-      'SELECT id, cents, product, category, md5(description) FROM order_lines',
+      `SELECT orders.id, cents, ordered_on, name, category, md5(description) FROM ${joined}`,
+      'SELECT id, cents, ordered_on, product, category, md5(description) FROM order_lines',
     ],
+    ...LEDGERS.map((table) => [
+      `SELECT sum(cents) FROM ${table} WHERE ${booked}`,
+      `SELECT cents FROM totals WHERE id = '${table}'`,
+    ]),
   ]
   if (counted)
     queries.push([
-      `SELECT coalesce(category, 'unknown'), count(*), sum(cents) FROM ${joined} WHERE ${counted} GROUP BY 1`,
+      `SELECT coalesce(category, 'unknown'), count(*), sum(cents) FROM ${joined} AND ${counted} GROUP BY 1`,
       'SELECT * FROM sales',
     ])
   for (const pair of queries) {

@@ -1,9 +1,9 @@
 /**
  * Runs the tutorial's pipeline through random writes, migrations, redeploys, kills, freezes, retention and compaction. An operator does
  * what a stopped part advises, and nothing else. The report must then equal the same query in Postgres. At the end, a reader that
- * starts late must get both tables from their topics.
+ * starts late must get both tables from their topics. No part may stop without a cause in the history.
  */
-import { globSync, readFileSync } from 'node:fs'
+import { appendFileSync, globSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -19,13 +19,22 @@ import { WORKERS_CHECKOUT } from '../connect/support/worker-process.ts'
 import type { PostgresServer } from '../support/postgres.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { ReportProcess, tutorialFile, type Version, VERSIONS } from './report-process.ts'
-import { MIGRATIONS, OF_KEYS, reportDifference, write } from './shop.ts'
+import { inLedgers, LEDGERS, MIGRATIONS, OF_KEYS, reportDifference, write } from './shop.ts'
 
-const INPUTS = ['shop.public.products', 'shop.public.orders']
-const OUTPUTS = ['order_lines', 'sales']
+const TABLES = ['shop.public.products', 'shop.public.orders']
+const INPUTS = [...TABLES, ...LEDGERS.map((table) => `shop.${table}`)]
+const OUTPUTS = ['order_lines', 'sales', 'totals']
 const LOOK_MS = 300
 const STEPS = 5
 const WEEK_MS = '604800000'
+
+/** A step that makes stored results wrong, and the stops that it justifies. */
+const CAUSES = [
+  [/^TRUNCATE/m, /was truncated|was emptied/],
+  [/^ALTER .* id TYPE bigint/m, /another key|other values in its key|was emptied/],
+  [/^version: (with a filter|without sums|with filters)/m, /topology has changed/],
+  [/^somebody sets a retention/m, /has lost|was emptied/],
+] as const
 
 type Step = keyof Trial['steps']
 
@@ -36,6 +45,8 @@ const THEMES: Readonly<Record<number, { steps: Step[]; hasOrphans?: true; hasLar
   3: { steps: ['migrate the keys'] },
   4: { steps: [], hasOrphans: true },
   5: { steps: ['compact'], hasLargeValues: true },
+  6: { steps: ['add columns', 'filter on new columns'], hasOrphans: true, hasLargeValues: true },
+  7: { steps: ['add columns', 'compact', 'add columns', 'reset', 'maintenance'] },
 }
 
 /** Resolves with what went wrong. */
@@ -56,15 +67,38 @@ class Trial {
   readonly #processes: ReportProcess[] = []
   #version: Version = 'tutorial'
   #home = 0
+  readonly #seed: number
+  readonly #stops = { justified: 0, confirmed: 0, healthy: 0 }
 
   readonly steps = {
     migrate: async () => void this.#site.steps.push(await this.#site.source.migrate(MIGRATIONS)),
     'migrate the keys': async () => {
       const sql = this.#pick(OF_KEYS)
+      this.#site.steps.push(sql)
       for (const table of ['products', 'orders'])
         await this.#site.source.db.query(sql.replaceAll('$t', table))
     },
-    redeploy: () => this.#deploy(this.#pick(Object.keys(VERSIONS) as Version[])),
+    'add columns': async () => {
+      const name = `added${this.#site.steps.length}`
+      await this.#site.source.db.query(
+        inLedgers(`ALTER TABLE $t ADD ${name} int NOT NULL DEFAULT 7, ADD ${name}_at date`),
+      )
+    },
+    'filter on new columns': async () => {
+      const add = 'ADD IF NOT EXISTS deleted_at timestamptz'
+      await this.#site.source.db
+        .query(`ALTER TABLE orders ${add}; UPDATE orders SET deleted_at = now() WHERE id % 20 = 0;
+        ${inLedgers(`ALTER TABLE $t ${add}, ADD IF NOT EXISTS is_test boolean NOT NULL DEFAULT false;
+          INSERT INTO $t (cents, deleted_at, is_test) VALUES (1, now(), false), (2, NULL, true)`)}`)
+      await this.#write()
+      await this.#settle()
+      await this.#deploy('with filters on new columns')
+    },
+    maintenance: async () => {
+      this.#site.steps.push(OF_KEYS[1]!)
+      await this.#site.source.db.query(`${OF_KEYS[1]}; CLUSTER $t USING $t_pkey`.replaceAll('$t', 'orders'))
+    },
+    redeploy: () => this.#deploy(this.#pick(['tutorial', 'with a peek', 'with a filter', 'without sums'])),
     'add a filter': () => this.#deploy('with a filter'),
     reset: async () => {
       await this.#report.stop()
@@ -100,7 +134,7 @@ class Trial {
     },
     compact: async () => {
       const eager = { 'segment.ms': '100', 'min.cleanable.dirty.ratio': '0' }
-      for (const topic of [...INPUTS, ...OUTPUTS])
+      for (const topic of [...TABLES, 'shop.ledger.refunds', ...OUTPUTS])
         await this.#site.configure(topic, { 'cleanup.policy': 'compact,delete', ...eager })
       // Compaction needs a closed segment, and only a later write closes one.
       await waitUntil(
@@ -116,13 +150,14 @@ class Trial {
     'a week passes': () => this.#expire(),
     'somebody sets a retention': async () => {
       await this.#settle()
-      await this.#site.configure(this.#pick(INPUTS), { 'retention.ms': WEEK_MS })
+      await this.#site.configure(this.#pick(TABLES), { 'retention.ms': WEEK_MS })
       await this.#expire()
     },
   }
 
   constructor(site: Site, seed: number) {
     this.#site = site
+    this.#seed = seed
     this.#theme = THEMES[seed]
   }
 
@@ -134,6 +169,10 @@ class Trial {
     const site = this.#site
     await site.source.db.query(tutorialFile('shop.sql'))
     await site.copy.query(tutorialFile('reports.sql'))
+    await site.source.db.query(
+      `CREATE SCHEMA ledger; ${inLedgers('CREATE TABLE $t (id serial PRIMARY KEY, cents int)')}`,
+    )
+    await site.copy.query('CREATE TABLE totals (id text PRIMARY KEY, cents bigint)')
     await this.#write(true)
     const configs = { 'cleanup.policy': 'compact,delete', 'retention.ms': '-1' }
     await createTopics(
@@ -145,8 +184,15 @@ class Trial {
       Object.fromEntries(parseProperties(tutorialFile(`${name}.properties`))),
     )
     // The interval only saves time.
-    await site.worker.rest.put('shop', { ...capture, ...site.login, 'table.poll.interval.ms': '500' })
-    await site.worker.rest.put('reports', { ...sink, ...site.copy.login })
+    await site.worker.rest.put('shop', {
+      ...capture,
+      ...site.login,
+      'table.poll.interval.ms': '500',
+      'table.include.list': [capture!['table.include.list'], ...LEDGERS].join(),
+      // The topics then get placeholders.
+      'provide.transaction.metadata': String(this.#seed % 3 === 0),
+    })
+    await site.worker.rest.put('reports', { ...sink, ...site.copy.login, topics: OUTPUTS.join() })
     await waitUntil(
       async () =>
         (await listTopics(site.cluster)).filter(({ name }) => INPUTS.includes(name)).length === INPUTS.length,
@@ -159,7 +205,7 @@ class Trial {
 
     const choices = [
       ...(Object.keys(this.steps) as Step[]),
-      ...(['migrate', 'migrate', 'redeploy', 'kill'] as const),
+      ...(['migrate', 'migrate', 'redeploy', 'kill', 'add columns', 'filter on new columns'] as const),
     ]
     for (const step of this.#theme?.steps ?? Array.from({ length: STEPS }, () => this.#pick(choices))) {
       await this.#write()
@@ -181,6 +227,9 @@ class Trial {
         site.steps.includes('somebody sets a retention') && status.includes('the copy may lack older rows')
       return hasLostRows ? undefined : firstDifference(site.source, site.copy)
     })
+    const file = process.env['BROKERKIT_COPY_STOPS']
+    if (file) appendFileSync(file, `${JSON.stringify({ seed: this.#seed, ...this.#stops })}\n`)
+    if (this.#stops.healthy > 0) throw new Error(`Stops on a healthy history: ${this.#stops.healthy}`)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -239,15 +288,39 @@ class Trial {
     const site = this.#site
     for (const endMs = performance.now() + PATIENCE_MS; ; await sleep(LOOK_MS)) {
       let why = (await site.worker.rest.tasks('shop'))[0]?.trace
-      if (!(await site.mendSource(why ?? ''))) {
+      if (!(await this.#mendSource(why ?? ''))) {
         if (this.#report.hasEnded) await this.#mendReport()
         why =
-          (await reportDifference(site.source, site.copy, VERSIONS[this.#version].counted)) ??
+          (await reportDifference(site.source, site.copy, VERSIONS[this.#version])) ??
           (await furtherDifference?.())
       }
       if (why === undefined) return
       if (performance.now() > endMs) throw new Error(why)
     }
+  }
+
+  #isJustified(message: string): boolean {
+    return CAUSES.some(([step, stop]) => step.test(this.#site.steps.join('\n')) && stop.test(message))
+  }
+
+  async #mendSource(trace: string): Promise<boolean> {
+    const site = this.#site
+    const call = /call POST (\S+) to confirm/.exec(trace)?.[1]
+    // The catalog cannot tell an altered key column beside a rewrite from new values in that key. The operator can.
+    if (
+      call &&
+      /public\.\w+ may have other values in its key after a migration, so/.test(trace) &&
+      site.steps.join().includes('IDENTITY')
+    ) {
+      this.#stops.confirmed += 1
+      site.steps.push(`POST ${call}`)
+      await site.restart('shop', call)
+      return true
+    }
+    const steps = site.steps.length
+    const isMending = await site.mendSource(trace)
+    if (site.steps.length > steps) this.#stops[this.#isJustified(trace) ? 'justified' : 'healthy'] += 1
+    return isMending
   }
 
   async #mendReport(): Promise<void> {
@@ -257,6 +330,7 @@ class Trial {
     )?.[1]
     if (args === undefined) throw new Error('The application has ended without advice')
     this.#site.steps.push(`the application says: ${/Error: (.{1,160})/.exec(output)?.[1]}`)
+    this.#stops[this.#isJustified(output.slice(output.lastIndexOf('Error: '))) ? 'justified' : 'healthy'] += 1
     await this.#reset(args)
   }
 
@@ -273,7 +347,7 @@ class Trial {
     if (result.failed) {
       site.steps.push(`the reset says: ${result.all}`)
       if (result.all.includes('emptied=true'))
-        await this.#refill(INPUTS.filter((topic) => result.all.includes(topic)))
+        await this.#refill(TABLES.filter((topic) => result.all.includes(topic)))
       result = await reset()
     }
     if (result.failed) throw new Error(result.all)
