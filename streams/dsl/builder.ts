@@ -1,6 +1,6 @@
 /** Where a topology starts: the topics that it reads. */
 import { type Newest, withAllColumns, withoutRepeats } from '../operators/captured-rows.ts'
-import { rowCheck } from '../operators/column-types.ts'
+import { columnTypeCheck } from '../operators/column-types.ts'
 import { type Flow, passOn, read, repartition, type Settings, step, withTraits } from '../operators/flow.ts'
 import { type Table, tableOf } from '../operators/tables.ts'
 import { synchronous } from '../operators/user-functions.ts'
@@ -9,7 +9,7 @@ import { keyValueLayout } from '../stores/layouts.ts'
 import { checkTime } from '../stores/typed-stores.ts'
 import { checkName, Graph } from '../topology/graph.ts'
 import { rowsTopicOf, type StreamRecord, type Topology } from '../topology/plan.ts'
-import { capturedRow, eventsOf } from './captured.ts'
+import { capturedRow, eventsOf, isCaptured } from './captured.ts'
 import { type Named, SERDES, settingsOf } from './options.ts'
 import { KStream, makeStream } from './stream.ts'
 import { GlobalKTable, KTable } from './table.ts'
@@ -39,7 +39,7 @@ export class StreamsBuilder {
     topics: string | readonly string[],
     options?: SourceOptions<K, V>,
   ): KStream<Given<K>, Given<V>> {
-    const names = [...SERDES, 'timestamp', ...(eventsOf(options?.value) ? ['store'] : [])]
+    const names = [...SERDES, 'timestamp', ...(isCaptured(options?.value) ? ['store'] : [])]
     return new KStream(this.#read('stream', [topics].flat(), settingsOf('stream', options, names)))
   }
 
@@ -51,7 +51,7 @@ export class StreamsBuilder {
     topic: string,
     options?: TableOptions<K, V>,
   ): GlobalKTable<Given<K>, Given<V>> {
-    if (eventsOf(options?.value))
+    if (isCaptured(options?.value))
       throw new TypeError(
         'globalTable() cannot read a captured table. Use table(), which joins with any number of partitions.',
       )
@@ -78,7 +78,7 @@ export class StreamsBuilder {
       method === 'table' ? flow : { ...flow, value: around(flow.value) },
       this.#graph.name('KTABLE-SOURCE', settings.name),
       store,
-      eventsOf(settings.value) && rowCheck(topic),
+      isCaptured(settings.value) ? columnTypeCheck(topic) : undefined,
     )
   }
 

@@ -28,6 +28,10 @@ interface Events {
 
 const eventSerdes = new WeakMap<Serde<unknown>, Events>()
 
+export function isCaptured(value: Serde<unknown> | undefined): boolean {
+  return eventsOf(value) !== undefined
+}
+
 /** Undefined unless the serde comes from `captured()`. */
 export function eventsOf(value: Serde<unknown> | undefined): Events | undefined {
   return value && eventSerdes.get(value)

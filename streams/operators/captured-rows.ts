@@ -5,7 +5,7 @@ import type { Place } from '../errors.ts'
 import type { Layout } from '../stores/layouts.ts'
 import { hashOf } from '../topology/lineage.ts'
 import type { NodeContext, StreamRecord } from '../topology/plan.ts'
-import { rowCheck } from './column-types.ts'
+import { columnTypeCheck } from './column-types.ts'
 import type { Operator } from './flow.ts'
 
 /** By topic: the last records at the application's start, and the values of their columns in rows from before those columns. */
@@ -35,7 +35,7 @@ export function withAllColumns(newest: Newest, next: Operator): Operator {
 
 /** Leaves out the rows of a snapshot that the stream has had. Compaction may have left only the repeat, which must then pass. */
 export function withoutRepeats(topics: readonly string[], keys: Layout | undefined): Operator {
-  const checks = topics.map(rowCheck)
+  const checks = topics.map(columnTypeCheck)
   const warned = new Set<string>()
   return (context) => {
     const ownChecks = checks.map((check) => check(context, undefined))

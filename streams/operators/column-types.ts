@@ -10,7 +10,7 @@ const SAMPLE_ROWS = 100
 export type RowCheck = (context: NodeContext, store: Layout | undefined) => (record: StreamRecord) => void
 
 /** Replaces placeholders by stored values, and warns once for each column that is new or gets another JavaScript type. */
-export function rowCheck(topic: string): RowCheck {
+export function columnTypeCheck(topic: string): RowCheck {
   const warned = new Set<string>()
   const table = tableOfTopic(topic) ?? 'SCHEMA.TABLE'
   return (context, store) => {

@@ -1,5 +1,6 @@
 /** The slot says nothing of migrations. Two looks at the catalog show whether one has changed rows without events. */
 import { type ListedTable, rowKeySql } from './catalog.ts'
+import { AND } from './drift.ts'
 import { fullName } from './names.ts'
 import type { Publication } from './publication.ts'
 import type { Session } from './session.ts'
@@ -145,7 +146,7 @@ export function changedColumns(before: Shape, now: Shape): string[] {
 }
 
 /** Says why rows may have gone without events. The words follow the name of the table. */
-export function whyStale(before: Shape, now: Shape): string[] {
+export function whyStale(before: Shape, now: Shape): string | undefined {
   const reasons: string[] = []
   if (before.membership !== now.membership)
     reasons.push(
@@ -164,7 +165,7 @@ export function whyStale(before: Shape, now: Shape): string[] {
     reasons.push('has a partition that was truncated, or rewritten as by VACUUM FULL or pg_repack')
   const numbersOf = ({ key, columns }: Shape): string =>
     String(key?.map((name) => columns.find((one) => one.name === name)?.number))
-  if (before.key && numbersOf(before) !== numbersOf(now)) return [...reasons, 'has another key now']
+  if (before.key && numbersOf(before) !== numbersOf(now)) return [...reasons, 'has another key now'].join(AND)
   const hasOtherValues = ({ number, type, labels }: ColumnShape): boolean => {
     const old = before.columns.find((one) => one.number === number)
     const isWiderInteger =
@@ -174,7 +175,7 @@ export function whyStale(before: Shape, now: Shape): string[] {
   const keys = now.columns.filter(({ name }) => now.key?.includes(name) && changed.includes(name))
   if (before.key && keys.some(hasOtherValues))
     reasons.push('may have other values in its key after a migration')
-  return reasons
+  return reasons.join(AND) || undefined
 }
 
 /** Whether a column of the key was altered, which may have changed its name, type or default. */

@@ -1,7 +1,7 @@
 /** Compares the catalog with the stored states: at the start, by the clock, and when the slot names an unknown table or column. */
 import { CaptureError } from './advice.ts'
 import { allTables, type ListedTable, withoutDoubles } from './catalog.ts'
-import { AND, type Drift } from './drift.ts'
+import type { Drift } from './drift.ts'
 import { HiddenColumns } from './hidden-columns.ts'
 import { fullName, isCaptured, isSignalTable, topicOf } from './names.ts'
 import type { Relation } from './pgoutput.ts'
@@ -321,7 +321,7 @@ export class TableWatch {
     if (former) return `has the topic that ${former[0]} had`
     // A renamed table may have had events under its new name, and then a gap.
     const renamed = all.find(([, state]) => state.oid === oid && state.shape)
-    return renamed && whyStale(JSON.parse(renamed[1].shape) as Shape, now).join(AND)
+    return renamed && whyStale(JSON.parse(renamed[1].shape) as Shape, now)
   }
 
   #passOids({ all }: Look): void {
@@ -341,7 +341,7 @@ export class TableWatch {
         : []
     this.#states.update(table, { shape })
     if (!now.membership) return
-    const [stale, columns] = [whyStale(before, now).join(AND), changedColumns(before, now)]
+    const [stale, columns] = [whyStale(before, now), changedColumns(before, now)]
     if (stale) this.#drift.stale(table, stale, lsn)
     // An earlier release has not stored the format of the keys, so the next record cannot show that it has changed.
     else if (keyColumns === null && this.#states.isInherited(table) && hasOtherKeyFields(before, now))

@@ -255,6 +255,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
       })
       await confirm(words)
       await expectToContinue(2)
+      expect(output()).not.toContain('Deleted the older records')
     },
     120_000,
   )
@@ -354,5 +355,6 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     await expectToContinue(2)
     await rest.put(name, keysOf(ONLY_T))
     await expectToContinue(3)
+    expect(output()).not.toContain('Deleted the older records')
   }, 300_000)
 })
