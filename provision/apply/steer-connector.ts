@@ -19,6 +19,7 @@ const CALLS = {
   ],
   delete: [['DELETE', '']],
   dismiss: [['DELETE', '/warnings']],
+  confirm: [['POST', '/confirm']],
   snapshot: [['POST', '/snapshot']],
 } as const
 

@@ -18,6 +18,7 @@ const DONE: Readonly<Record<ConnectorAction, (name: string) => string>> = {
   reset: (name) => `${name} is stopped, and has no offsets. To let it begin again: ${RESUME} ${name}`,
   delete: (name) => `${name} is deleted. Its offsets stay.`,
   dismiss: (name) => `${name} no longer warns of past losses. ${SEE}`,
+  confirm: (name) => `${name} continues with the tables, and deletes nothing. ${SEE}`,
   snapshot: (name) =>
     `${name} reads the tables again while it runs. To follow that: npm run provision -- logs --unit connect`,
 }
@@ -32,14 +33,15 @@ export const connector = verb<{
   description:
     'Manages a connector. apply does not resume a connector that is paused. reset stops the connector and deletes its offsets, so that ' +
     'it copies everything again once you resume it. delete is for a connector that was made by hand. ' +
-    'snapshot reads captured tables again, while their changes continue. dismiss ends the warnings about past losses.',
+    'snapshot reads captured tables again, while their changes continue. dismiss ends the warnings about past losses. ' +
+    'confirm tells a source that its tables have lost no rows.',
   arguments: [
     new Argument('<action>', 'what to do').choices(Object.keys(DONE)),
     new Argument('<name>', 'the name of the connector'),
   ],
   options: [
     new Option('--yes', 'confirm a reset'),
-    new Option('--table <tables...>', 'the tables of a snapshot, such as public.orders'),
+    new Option('--table <tables...>', 'the tables to read or confirm, such as public.orders'),
     new Option('--emptied', 'you have emptied the copies of these tables; compacted topics are emptied too'),
     clusterNameOption(),
   ],
@@ -49,9 +51,9 @@ export const connector = verb<{
       throw new UsageError(
         `reset deletes the offsets of ${name}, so that it copies everything again. Nothing was changed. To confirm, pass --yes`,
       )
-    if ((action === 'snapshot') !== (table !== undefined))
+    if ((action === 'snapshot' || action === 'confirm') !== (table !== undefined))
       throw new UsageError(
-        `snapshot and --table go together, as in: npm run provision -- connector snapshot ${quote(name)} --table public.orders`,
+        `${action === 'confirm' ? action : 'snapshot'} and --table go together, as in: npm run provision -- connector ${action === 'confirm' ? action : 'snapshot'} ${quote(name)} --table public.orders`,
       )
     const { steerConnector } = await import('../apply/steer-connector.ts')
     const query =

@@ -92,7 +92,7 @@ export class Drift {
 
   /** Like the next two, it ends a sentence. */
   confirmAdvice(tables: readonly string[]): string {
-    return `${this.#call('confirm', tables)} to confirm that. It deletes nothing.`
+    return `${this.#call('confirm', tables)} to confirm that (with cluster.yaml: npm run provision -- connector confirm ${word(this.#context.connector)} --table ${tables.map(word).join(' ')}). It deletes nothing.`
   }
 
   rebuildAdvice(tables: readonly string[]): string {
