@@ -115,6 +115,9 @@ export class Side {
       await this.brokers.stop()
       rmSync(log, { recursive: true })
       cpSync(kept, log, { recursive: true })
+      // With these, the broker would know of the loss, and continue at its former end.
+      for (const name of ['recovery-point', 'replication'])
+        rmSync(`${log}/../${name}-offset-checkpoint`, { force: true })
       await this.brokers.start(1)
     }
   }
