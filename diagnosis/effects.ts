@@ -38,9 +38,9 @@ const PARTS_OF_NODE = [
   'worker-down',
   'service-down',
   'extra-broker-missing',
-  'broker-silent',
   'leaders-changed',
 ] as const
+const FILES = ['file-unreadable', 'certificate-missing', 'keystore-unreadable'] as const
 const DISK_SIGNS = ['disk-fills', 'disk-nearly-full', 'leaders-changed'] as const
 
 /** No kind follows from itself, not even through others. */
@@ -51,6 +51,7 @@ const EFFECTS: Readonly<Record<string, Effects>> = {
       'node-gone',
       'quorum-without-majority',
       'no-controller',
+      'broker-silent',
       ...PARTS_OF_NODE,
       ...MEMBER,
       ...PARTITIONS,
@@ -59,10 +60,10 @@ const EFFECTS: Readonly<Record<string, Effects>> = {
   },
   'no-broker-answers': { any: ['node-gone', 'no-controller', ...PARTITIONS, ...CLIENTS] },
   'node-gone': {
-    same: [...PARTS_OF_NODE, ...MEMBER, ...OUTAGE_CAUSES, 'canary-fails'],
+    same: [...PARTS_OF_NODE, ...MEMBER, ...OUTAGE_CAUSES, ...FILES, 'canary-fails'],
     any: ['no-controller', 'quorum-port-blocked', ...PARTITIONS],
   },
-  'quorum-down': { same: OUTAGE_CAUSES },
+  'quorum-down': { same: [...OUTAGE_CAUSES, ...FILES] },
   'quorum-member-unwell': { same: OUTAGE_CAUSES, any: ['quorum-port-blocked'] },
   'partitions-under-replicated': { any: ['throttle-left'] },
   'backup-failed': { same: ['backup-old'] },

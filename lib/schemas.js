@@ -2175,7 +2175,11 @@ function codecOf(writer, reader, warn) {
 }
 function membersOf(record, field) {
   const fields = record.kind === "record" ? record.fields : [];
-  return field === void 0 ? fields.map(({ name, type: type2 }) => [name, meaningOfType(itemOf(type2))]) : fields.flatMap(({ name, type: type2 }) => name === field ? membersOf(itemOf(type2)) : []);
+  return field === void 0 ? fields.map((one) => [one.name, meaningOfType(itemOf(one.type)), () => absentValueOf(one)]) : fields.flatMap(({ name, type: type2 }) => name === field ? membersOf(itemOf(type2)) : []);
+}
+function absentValueOf(field) {
+  if (field.type.kind === "union" && field.type.branches.some(({ kind }) => kind === "null")) return null;
+  return field.default === void 0 ? void 0 : defaultOf(field);
 }
 function itemOf(type2) {
   if (type2.kind === "array") return itemOf(type2.items);
@@ -8818,7 +8822,7 @@ var InStreams = class {
     }
     if (storedId !== void 0)
       throw new SchemaError(
-        `The subject ${subject} has the schema ${storedId}, and the serde now has another one. The store finds its rows by their bytes, so it would miss them all. Go back to that schema, or reset the application and delete the subject.`
+        `The subject ${subject} has the schema ${storedId}, and the serde now has another one. The store finds its rows by their bytes, so it would miss them all. Go back to that schema, or reset the application and delete the subject. That deletes the application's state.`
       );
   }
   async #addVersions(ids2, subject, signal) {

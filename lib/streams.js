@@ -597,32 +597,522 @@ function formatOf(serde) {
 // streams/dsl/builder.ts
 init_node_20();
 
+// streams/operators/captured-rows.ts
+init_node_20();
+
+// common/change-headers.ts
+init_node_20();
+var REPEATED = "__brokerkit.repeated";
+var SUPERSEDED = "__brokerkit.superseded";
+
+// streams/change-events.ts
+init_node_20();
+var import_node_buffer3 = __toESM(require_node_buffer(), 1);
+
+// common/logical-types.ts
+init_node_20();
+var UNITS = { days: 86400000000000n, milliseconds: 1000000n, microseconds: 1000n, nanoseconds: 1n };
+var CONNECT = "org.apache.kafka.connect.data.";
+var CONNECT_DECIMAL = `${CONNECT}Decimal`;
+var DEBEZIUM = "io.debezium.time.";
+function times(kind, unit, ...names) {
+  const text2 = kind === "timestamp" ? unit : `a ${kind} in ${unit}`;
+  return names.map((name) => [name, { text: text2, time: { kind, unit: UNITS[unit] } }]);
+}
+var TIMES = new Map([
+  ...times("timestamp", "days", "date", `${CONNECT}Date`, `${DEBEZIUM}Date`),
+  ...times("timestamp", "milliseconds", `${CONNECT}Timestamp`, `${DEBEZIUM}Timestamp`),
+  ...times("timestamp", "milliseconds", "timestamp-millis", "local-timestamp-millis"),
+  ...times(
+    "timestamp",
+    "microseconds",
+    "timestamp-micros",
+    "local-timestamp-micros",
+    `${DEBEZIUM}MicroTimestamp`
+  ),
+  ...times(
+    "timestamp",
+    "nanoseconds",
+    "timestamp-nanos",
+    "local-timestamp-nanos",
+    `${DEBEZIUM}NanoTimestamp`
+  ),
+  ...times("time of day", "milliseconds", "time-millis", `${CONNECT}Time`, `${DEBEZIUM}Time`),
+  ...times("time of day", "microseconds", "time-micros", `${DEBEZIUM}MicroTime`),
+  ...times("time of day", "nanoseconds", `${DEBEZIUM}NanoTime`),
+  ...times("duration", "microseconds", `${DEBEZIUM}MicroDuration`),
+  ...times("duration", "nanoseconds", `${DEBEZIUM}NanoDuration`)
+]);
+function meaningOf(name, scale = "0") {
+  if (typeof name !== "string") return void 0;
+  if (name === "decimal" || name === CONNECT_DECIMAL) return { text: `the scale ${String(scale)}` };
+  return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}` };
+}
+
+// streams/reset-advice.ts
+init_node_20();
+var KEEP_ROWS = ["retention.ms=-1", "retention.bytes=-1", "delete.retention.ms=604800000"];
+var CAPTURED_TOPIC_OPTIONS = ["cleanup.policy=compact,delete", ...KEEP_ROWS].map((config) => ` --config ${config}`).join("");
+function refillAdvice(table = "SCHEMA.TABLE") {
+  return `To fill the topic again, empty the copies, and call POST /connectors/NAME/snapshot?table=${table}&emptied=true on a Connect worker. That deletes all earlier records of the topic, for all its consumers.`;
+}
+function tableOfTopic(topic) {
+  return /\.([^.]+\.[^.]+)$/.exec(topic)?.[1];
+}
+function keepAdvice(bootstrap, topic) {
+  return `To keep all rows from now on, turn retention off. A topic without compaction then grows without limit: kafka-configs --bootstrap-server ${bootstrap} --alter --topic ${topic} --add-config retention.ms=-1,retention.bytes=-1`;
+}
+function snapshotAdvice(bootstrap, topic) {
+  return `${keepAdvice(bootstrap, topic)}
+To write the missing rows again, call POST /connectors/NAME/snapshot?table=${tableOfTopic(topic) ?? "SCHEMA.TABLE"} on a Connect worker.`;
+}
+
+// streams/change-events.ts
+var Digits = class {
+  source;
+  constructor(source) {
+    this.source = source;
+  }
+};
+var UNAVAILABLE = "__debezium_unavailable_value";
+var UNAVAILABLE_BYTES = import_node_buffer3.Buffer.from(UNAVAILABLE);
+var UNAVAILABLE_TEXTS = /* @__PURE__ */ new Set([
+  UNAVAILABLE,
+  UNAVAILABLE_BYTES.toString("base64"),
+  UNAVAILABLE_BYTES.toString("hex"),
+  "b68a35a7-17ad-35b3-af2a-ae46edb4545a",
+  JSON.stringify({ [UNAVAILABLE]: UNAVAILABLE })
+]);
+var WITHOUT_SCHEMA = "The record has no schema, so captured() cannot tell a decimal from text, or days from milliseconds. Pass { schemaless: true }, and convert such columns yourself. Or set schemas.enable=true for both converters, and take a snapshot with emptied=true, which deletes all records of a compacted topic.";
+function keyDecoder(serde, isSchemaless) {
+  const read2 = readerOf(serde, isSchemaless);
+  return (bytes2) => {
+    const { schema, payload } = read2(bytes2);
+    const key = isFields(payload) && !ArrayBuffer.isView(payload) ? columnsOf(payload, schema, serde?.schemas?.membersOf?.(bytes2)) : plain(payload, schema);
+    const columns = isFields(key) ? Object.values(key) : [];
+    return columns.length === 1 ? columns[0] : key;
+  };
+}
+var snapshotRows = /* @__PURE__ */ new WeakMap();
+function rowDecoder(serde, isSchemaless) {
+  const read2 = readerOf(serde, isSchemaless);
+  return (bytes2) => {
+    const { schema, payload } = read2(bytes2);
+    const { op, after, source, ts_ms: written } = Object(payload);
+    const origin = Object(source);
+    if (payload === null || op === "d") return null;
+    if (op === "t")
+      throw new Error(
+        `The table was truncated, and its rows got no deletes. To keep them, start once with onError: 'skip'. Otherwise the state must be computed again. ${refillAdvice(origin["table"] && `${origin["schema"]}.${origin["table"]}`)} Then reset the application.`
+      );
+    if (typeof op !== "string" || !isFields(after))
+      throw new TypeError(
+        `captured() needs a change event with the fields op and after, but got ${shown(plain(payload))}. Remove transforms such as ExtractNewRecordState from the connector.`
+      );
+    const row = columnsOf(after, fieldOf(schema, "after"), serde?.schemas?.membersOf?.(bytes2, "after"));
+    if (op === "r")
+      snapshotRows.set(row, {
+        writtenMs: Number(plain(written)),
+        isIncremental: origin["snapshot"] === "incremental"
+      });
+    return row;
+  };
+}
+function absentValuesOf(bytes2, serde) {
+  const { schema } = readerOf(serde, true)(bytes2);
+  const values = {};
+  for (const [name, meaning, absent] of serde?.schemas?.membersOf?.(bytes2, "after") ?? [])
+    values[name] = absent && absent() === void 0 ? void 0 : valueOf(plain(absent?.()), meaning);
+  for (const column of fieldOf(schema, "after")?.fields ?? [])
+    values[column.field] = column.optional ? null : plain(parse(JSON.stringify(column.default ?? null)), column) ?? void 0;
+  return values;
+}
+function fillPlaceholders(row, table = "SCHEMA.TABLE", former) {
+  for (const column in row) {
+    if (!isUnavailable(row[column])) continue;
+    const value = former?.()?.[column] ?? UNAVAILABLE;
+    if (isUnavailable(value))
+      throw new Error(
+        `Column ${column} has ${UNAVAILABLE} instead of its value, and no table has stored an earlier value. Unless the connector has drift.handling.mode=repair, set that. Start once with onError: 'skip', which leaves out such updates. To get the current rows, call POST /connectors/NAME/snapshot?table=${table} on a Connect worker.`
+      );
+    row[column] = value;
+  }
+  return row;
+}
+function readerOf(serde, isSchemaless) {
+  if (serde !== void 0) return (bytes2) => ({ payload: serde.decode(bytes2) });
+  let last;
+  return (bytes2) => {
+    if (bytes2[0] === 0)
+      throw new TypeError(
+        "The bytes begin with the id of a schema. Give captured() the serdes of the converter, such as { key: avro(registry), value: avro(registry) }."
+      );
+    const written = text.decode(bytes2);
+    if (last !== void 0 && written.startsWith(last.prefix))
+      return {
+        schema: last.schema,
+        payload: parse(written.slice(last.prefix.length, written.lastIndexOf("}")))
+      };
+    const parsed = parse(written);
+    if (!isSchemaless && parsed !== null && !(hasSchema(parsed) && parsed.schema))
+      throw new TypeError(WITHOUT_SCHEMA);
+    if (!hasSchema(parsed)) return { payload: parsed };
+    const { schema } = ExactJson.parse(
+      written,
+      (name, value, { source }) => name === "default" && typeof value === "number" ? ExactJson.rawJSON(source) : value
+    );
+    last = { prefix: `{"schema":${JSON.stringify(schema)},"payload":`, schema };
+    return { schema, payload: parsed.payload };
+  };
+}
+function hasSchema(parsed) {
+  return isFields(parsed) && "payload" in parsed && (parsed["schema"] === null || isFields(parsed["schema"]));
+}
+function parse(written) {
+  return ExactJson.parse(
+    written,
+    (_name, value, { source }) => typeof value === "number" ? new Digits(source) : value
+  );
+}
+function isFields(value) {
+  return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Digits);
+}
+function fieldOf(schema, name) {
+  return schema?.fields?.find(({ field }) => field === name);
+}
+function columnsOf(row, schema, members = []) {
+  const columns = new Map(
+    Object.entries(row).map(([name, value]) => [name, plain(value, fieldOf(schema, name))])
+  );
+  for (const [name, meaning] of members) columns.set(name, valueOf(columns.get(name) ?? null, meaning));
+  return Object.fromEntries(columns);
+}
+function valueOf(value, meaning) {
+  if (Array.isArray(value)) return value.map((item) => valueOf(item, meaning));
+  if (meaning?.base64Scale === void 0 || typeof value !== "string") return inMicroseconds(value, meaning);
+  return decimalOf(unscaledOf(value), meaning.base64Scale);
+}
+function inMicroseconds(value, meaning) {
+  const nanos = meaning?.time?.unit;
+  if (nanos === void 0 || nanos < 1000n) return value;
+  if (typeof value !== "bigint" && !Number.isInteger(value)) return value;
+  const micros = BigInt(value) * nanos / 1000n;
+  return Number.isSafeInteger(Number(micros)) ? Number(micros) : micros;
+}
+function plain(value, schema) {
+  if (value instanceof Digits) return inMicroseconds(numberOf(value.source, schema), meaningOf(schema?.name));
+  if (typeof value === "string" && schema?.name === CONNECT_DECIMAL)
+    return decimalOf(unscaledOf(value), Number(schema.parameters?.scale));
+  if (typeof value === "number" && !Number.isFinite(value)) return String(value);
+  if (ArrayBuffer.isView(value)) return import_node_buffer3.Buffer.from(value).toString("base64");
+  if (Array.isArray(value)) return value.map((item) => plain(item, schema?.items));
+  if (!isFields(value)) return value ?? null;
+  if (typeof value["toJSON"] === "function") return plain(parse(JSON.stringify(value)));
+  const fields = columnsOf(value, schema);
+  const { scale, value: unscaled } = fields;
+  return typeof scale === "number" && typeof unscaled === "string" ? decimalOf(unscaledOf(unscaled), scale) : fields;
+}
+function numberOf(source, schema) {
+  if (schema?.type === "float" || schema?.type === "double") return Number(source);
+  const exact2 = schema?.name === CONNECT_DECIMAL ? void 0 : exactNumber(Number(source), source, true);
+  if (exact2 !== void 0) return exact2;
+  const [, whole2, fraction = "", exponent = 0] = /^(-?\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(source);
+  return decimalOf(BigInt(whole2 + fraction), fraction.length - Number(exponent));
+}
+function unscaledOf(base64) {
+  const bytes2 = import_node_buffer3.Buffer.from(base64, "base64");
+  if (base64 === "" || bytes2.toString("base64") !== base64)
+    throw new TypeError(`A decimal must be Base64 or a number, but is ${shown(base64)}.`);
+  return BigInt.asIntN(8 * bytes2.length, BigInt(`0x${bytes2.toString("hex")}`));
+}
+var MAX_SCALE = 2e5;
+function decimalOf(unscaled, scale) {
+  if (!Number.isInteger(scale) || Math.abs(scale) > MAX_SCALE)
+    throw new RangeError(`A decimal cannot have the scale ${scale}.`);
+  if (scale <= 0) return String(unscaled * 10n ** BigInt(-scale));
+  if (unscaled < 0n) return `-${decimalOf(-unscaled, scale)}`;
+  const digits = String(unscaled).padStart(scale + 1, "0");
+  return `${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+}
+function isUnavailable(value) {
+  if (typeof value === "string") return UNAVAILABLE_TEXTS.has(value);
+  if (!Array.isArray(value)) return isFields(value) && value[UNAVAILABLE] === UNAVAILABLE;
+  if (value.length === 1) return isUnavailable(value[0]);
+  return value.length === UNAVAILABLE_BYTES.length && value.every((item, at) => item === UNAVAILABLE_BYTES[at]);
+}
+
+// streams/topology/lineage.ts
+init_node_20();
+var import_node_crypto = __toESM(require_node_crypto(), 1);
+
+// streams/topology/order.ts
+init_node_20();
+function ordersOf(groups, isFormer = false) {
+  const all = groups.flat();
+  const parents = (node) => node.parents;
+  const feeding = feedingOf(all);
+  const before = new Map(all.map((node) => [node, reached([node], feeding)]));
+  const upstream = (nodes) => new Set(nodes.flatMap((node) => [...before.get(node)]));
+  const having = (trait) => all.filter(({ traits }) => traits[trait] !== void 0);
+  const groupOf = (node) => groups.find((group) => group.includes(node));
+  const loops = all.filter(
+    (node) => node.plan.kind === "source" && reached(feeding(node), (one) => [...feeding(one), ...groupOf(one)]).has(node)
+  );
+  const isBehind = (node, others) => others.some((one) => before.get(node).has(one));
+  const moveStreamTime = having("isProcessor").filter(({ traits }) => traits.needsOrder).flatMap(groupOf).filter(({ plan }) => plan.kind === "source");
+  const countUpdates = having("counts").filter((node) => isBehind(node, having("givesUpdates")));
+  const needOrder = [
+    ...having("needsOrder"),
+    ...having("prefersOrder").filter((node) => isFormer || !isBehind(node, loops)),
+    ...countUpdates
+  ];
+  const feedOrder = upstream([...needOrder, ...moveStreamTime]);
+  const isBehindForeignKey = (node) => node !== void 0 && isBehind(node, having("joinsByForeignKey"));
+  const unreliable = needOrder.filter((node) => [node, node.traits.table].some(isBehindForeignKey));
+  const feedLookUps = upstream(having("looksUp").flatMap((node) => sharingWith(node, all)));
+  const feedClocks = upstream(having("hasClock"));
+  const feedAsync = reached(
+    all.filter(({ plan }) => plan.kind === "async"),
+    parents
+  );
+  const holders = having("holdsMs").filter((node) => feedClocks.has(node));
+  const feedHolders = upstream(holders);
+  function follows(node) {
+    if (isBehind(node, loops)) return "never";
+    const isChained = node.traits.isProcessor ? feedClocks.has(node) : holders.includes(node) || feedHolders.has(node) || isBehind(node, holders);
+    return isChained && !isBehind(node, having("isProcessor")) ? "always" : "if quiet";
+  }
+  const lags = /* @__PURE__ */ new Map();
+  const lagOf = (node) => lags.get(node) ?? lags.set(node, Math.max(0, ...feeding(node).map((one) => lagOf(one) + (one.traits.holdsMs ?? 0)))).get(node);
+  const isOrdered = (node) => feedOrder.has(node) || feedLookUps.has(node) || moveStreamTime.includes(node);
+  const isFirst = (node) => feedLookUps.has(node) && !having("looksUp").some((one) => before.get(one).has(node));
+  const joinedStores = (source) => having("looksUp").flatMap(({ stores }) => [...stores]).filter((store) => all.some((one) => one.stores.has(store) && reached([one], parents).has(source)));
+  const outputs = all.flatMap(({ plan }) => plan.kind === "sink" ? [plan.topic] : []).flatMap((topic) => typeof topic === "function" || topic.isRepartition ? [] : topic.name);
+  return groups.map((group) => {
+    const exact2 = stagesOf(group, (node) => sharingWith(node, group));
+    const stages = exact2 ?? stagesOf(group, () => []);
+    const clocks = having("hasClock").filter((node) => group.includes(node) || isBehind(node, group));
+    const nodeOrder = (node) => ({
+      stage: stages.get(node),
+      feedsOrder: isOrdered(node),
+      feedsAsync: feedAsync.has(node),
+      follows: follows(node.traits.clockOf ?? node),
+      lagMs: lagOf(node.traits.clockOf ?? node)
+    });
+    const sourceOrder = (node) => ({
+      isLoop: loops.includes(node),
+      movesTime: feedClocks.has(node) && !loops.includes(node),
+      isFirst: isFirst(node),
+      joinedStores: isFirst(node) && !feedClocks.has(node) && !loops.includes(node) ? joinedStores(node) : [],
+      feeders: [...reached(feeding(node), parents)].flatMap(topicsOf)
+    });
+    return {
+      nodes: new Map(group.map((node) => [node.plan.name, nodeOrder(node)])),
+      sources: new Map(
+        group.filter((node) => node.plan.kind === "source" && isOrdered(node)).map((node) => [node.plan.name, sourceOrder(node)])
+      ),
+      clockTopics: [...upstream(clocks)].flatMap(topicsOf).flatMap(({ name, isRepartition }) => isRepartition ? [] : name),
+      warnings: [
+        ...unreliable.filter((node) => group.includes(node) && !isBehind(node, unreliable)).map(
+          ({ plan, traits }) => isBehindForeignKey(traits.table) ? `Step ${plan.name} joins a stream with the result of a join by foreign key, and cannot wait for that result. After a stop and in a replay, many records find no row or an outdated one. Join the stream with one table after the other instead: stream.join(first, \u2026).selectKey(foreignKey).join(second, \u2026).` : `Step ${plan.name} depends on the order of the updates of a join by foreign key, so a backlog or a replay may give other results. For a sum, call groupBy() on the joined table, without toStream(). For a window, join a stream with one table after the other.`
+        ),
+        ...loops.filter((node) => group.includes(node) && isOrdered(node)).flatMap(topicsOf).filter(({ name }) => name.endsWith("-repartition")).map(
+          ({ name }) => `The records of topic ${name} return to the tasks that they came from, so the other inputs of these tasks cannot wait for them. Later joins, windows and folds may give other results in a replay. To keep the order, call repartition() on the other inputs too.`
+        ),
+        ...group.filter(isOrdered).flatMap(topicsOf).filter(({ name }) => outputs.includes(name)).map(
+          ({ name }) => `The application writes topic ${name} and reads it again. Such records do not keep their order, so they may be late or give other results in a replay. If the topic only moves records to their keys, use repartition().`
+        ),
+        ...holders.filter((node) => group.includes(node) && follows(node) === "if quiet").map(
+          ({ plan }) => `Step ${plan.name} holds results for a later window. A processor before it may change timestamps, so that window waits for these results only with window.quiet.ms. Without that setting, they may be late.`
+        ),
+        ...group.filter(({ plan }) => plan.kind === "source" && plan.timestamp !== void 0).filter((node) => sourceOrder(node).isFirst && sourceOrder(node).movesTime).flatMap(topicsOf).map(
+          ({ name }) => `The table of topic ${name} has a timestamp function, and feeds both a join and a window. A tombstone has no value for that function, so a replay may delete its row too early for the join. If the topic has tombstones, use Kafka's timestamps.`
+        ),
+        ...exact2 === void 0 ? [
+          "A store is used before and after mapAsync(), so the later step may see newer rows. A replay may give other results."
+        ] : []
+      ]
+    };
+  });
+}
+function feedingOf(all) {
+  const writers = new Map(all.flatMap((node) => node.plan.kind === "sink" ? [[node.plan.topic, node]] : []));
+  return (node) => [...node.parents, ...topicsOf(node).flatMap((topic) => writers.get(topic) ?? [])];
+}
+function topicsOf({ plan }) {
+  return plan.kind === "source" ? plan.topics : [];
+}
+function sharingWith({ stores }, nodes) {
+  return nodes.filter((other) => [...stores].some((store) => other.stores.has(store)));
+}
+function reached(starts, links) {
+  const found = new Set(starts.flatMap(links));
+  for (const node of found) for (const next of links(node)) found.add(next);
+  return found;
+}
+function stagesOf(nodes, mates) {
+  const stages = new Map(nodes.map((node) => [node, 0]));
+  const most = nodes.filter(({ plan }) => plan.kind === "async").length;
+  for (let hasGrown = most > 0; hasGrown; ) {
+    hasGrown = false;
+    for (const node of nodes) {
+      const stage = Math.max(
+        ...node.parents.map((one) => stages.get(one) + Number(one.plan.kind === "async")),
+        ...[node, ...mates(node)].map((one) => stages.get(one))
+      );
+      if (stage > most) return void 0;
+      hasGrown ||= stage > stages.get(node);
+      stages.set(node, stage);
+    }
+  }
+  return stages;
+}
+
+// streams/topology/lineage.ts
+function lineagesOf(nodes) {
+  const feeding = feedingOf(nodes);
+  const paths = /* @__PURE__ */ new Map();
+  const pathsOf = (some) => [...new Set(some.flatMap((node) => paths.get(node)))].sort();
+  for (const node of nodes) {
+    const { operation, table } = node.traits;
+    const before = feeding(node).length === 0 ? [""] : pathsOf(feeding(node));
+    paths.set(
+      node,
+      operation === void 0 ? before : [hashOf([operation, before, table && paths.get(table)])]
+    );
+  }
+  return (store) => {
+    const writers = nodes.filter(({ stores }) => stores.has(store)).filter(({ traits }, index) => index === 0 || traits.isProcessor || traits.operation === "AGGREGATE");
+    const subtracts = writers.some(({ traits }) => traits.subtracts);
+    const giveRows = reached(
+      writers,
+      (node) => node.traits.refreshes || node.traits.givesUpdates && !subtracts ? [] : feeding(node)
+    );
+    return {
+      topics: [...reached(writers, feeding)].flatMap(topicsOf),
+      wholeTopics: [...giveRows].filter(({ plan }) => subtracts || plan.kind === "source" && plan.table === "captured").flatMap(topicsOf),
+      fingerprint: hashOf(pathsOf(writers))
+    };
+  };
+}
+function hashOf(parts) {
+  return (0, import_node_crypto.createHash)("sha256").update(JSON.stringify(parts)).digest("base64url");
+}
+function tokenOf(parts) {
+  return hashOf(parts).replaceAll(/[^a-z]/g, "").slice(0, 8);
+}
+
 // streams/operators/column-types.ts
 init_node_20();
 var SAMPLE_ROWS = 100;
 function columnTypeCheck(topic) {
   const warned = /* @__PURE__ */ new Set();
+  const table = tableOfTopic(topic) ?? "SCHEMA.TABLE";
   return (context, store) => {
     const types3 = /* @__PURE__ */ new Map();
-    function check(row) {
-      for (const [column, value] of Object.entries(row ?? {})) {
+    let common;
+    function warn(column, problem) {
+      if (!warned.has(column + problem)) context.warn(`reads column ${column} of topic ${topic}${problem}`);
+      warned.add(column + problem);
+    }
+    function checkTypes(row) {
+      for (const [column, value] of Object.entries(row)) {
         if (value === null) continue;
         const [former, type] = [types3.get(column), typeof value === "bigint" ? "number" : typeof value];
         if (former === void 0) types3.set(column, type);
-        else if (former !== type && !warned.has(column)) {
-          warned.add(column);
-          context.warn(
-            `reads column ${column} of topic ${topic} as type ${type}, and earlier rows had type ${former}. Sums and foreign keys with it are wrong unless your functions convert it, as with Number(). If they do not, fix them, and reset the application.`
+        else if (former !== type)
+          warn(
+            column,
+            ` as type ${type}, and earlier rows had type ${former}. If your functions convert it, as with Number(), nothing is wrong. Otherwise its sums and foreign keys are wrong: fix the functions, and reset the application, which deletes its state.`
           );
-        }
       }
     }
+    const isNew = `, which is undefined in earlier rows. If no function uses it, nothing is wrong. Otherwise ${store ? `call POST /connectors/NAME/snapshot?table=${table} on a Connect worker, which updates the stored rows` : "let the functions accept undefined, as with == null"}.`;
+    const rows = store && context.rows(store.name);
     let sampled = 0;
-    for (const { value } of store ? context.rows(store.name).range("") : []) {
-      check(store.values.unpack(value));
+    for (const { value } of rows?.range("") ?? []) {
+      const row = store.values.unpack(value);
+      checkTypes(row);
+      common = new Set(Object.keys(row).filter((column) => common?.has(column) ?? true));
       if (++sampled === SAMPLE_ROWS) break;
     }
-    return check;
+    return ({ key, value }) => {
+      const stored = store && (() => store.values.unpackNullable(rows.get(store.keys.pack(key))?.value));
+      const row = fillPlaceholders(value, table, stored);
+      if (row === null) return;
+      checkTypes(row);
+      common ??= new Set(Object.keys(row));
+      for (const column in row)
+        if (!common.has(column)) {
+          common.add(column);
+          warn(column, isNew);
+        }
+    };
+  };
+}
+
+// streams/operators/captured-rows.ts
+var has = ({ headers }, name) => headers.some(({ key }) => key === name);
+function withAllColumns(newest, next) {
+  return (context) => {
+    const forward = next(context);
+    return (record) => {
+      if (has(record, SUPERSEDED)) return;
+      const [row, { topic, partition, offset }] = [record.value, context.place()];
+      const { last = [], absent = {} } = newest.get(topic) ?? {};
+      if (row && !last.some((one) => one.partition === partition && one.offset < offset)) {
+        for (const column in absent)
+          if (!Object.hasOwn(row, column) && absent[column] !== void 0) {
+            if (absent[column] === null || Object.keys(row).every((name) => name in absent))
+              row[column] = structuredClone(absent[column]);
+          }
+      }
+      forward(record);
+    };
+  };
+}
+function withoutRepeats(topics, keys) {
+  const checks = topics.map(columnTypeCheck);
+  const warned = /* @__PURE__ */ new Set();
+  return (context) => {
+    const ownChecks = checks.map((check) => check(context, void 0));
+    const wasReading = readingTimeOf(context, topics);
+    function warn(message) {
+      if (!warned.has(message)) context.warn(message);
+      warned.add(message);
+    }
+    return (record) => {
+      const { topic } = context.place();
+      ownChecks[topics.indexOf(topic)](record);
+      const [read2, isRepeat] = [snapshotRows.get(record.value), has(record, REPEATED)];
+      const isExact = keys !== void 0 && record.key !== null;
+      const isKnown = isExact ? noteKey(context, keys, record) : wasReading(read2?.writtenMs ?? 0) && isRepeat;
+      if (!read2 || !isKnown) context.forward(record);
+      if (isRepeat && isKnown)
+        warn(
+          `leaves out the rows of topic ${topic} that were read again after a migration, so that none counts twice. If you need their new values, read the topic with table().${isExact ? "" : " If the topic was compacted before the stream had read a row, that row is missing. captured({ store }) prevents that."}`
+        );
+      else if (!isExact && (isRepeat || read2?.isIncremental))
+        warn(
+          `passes on a snapshot of topic ${topic}, and cannot tell which rows it has had before. That does no harm to a copy, but a sum may count them twice. A stream that has captured({ store }) from its first record gets each row once.`
+        );
+    };
+  };
+}
+function noteKey(context, store, { key, value, timestamp }) {
+  const [rows, packed] = [context.rows(store.name), store.keys.pack([context.place().topic, key])];
+  const isKnown = rows.get(packed) !== void 0;
+  if (isKnown === (value === null))
+    rows.put(packed, store.values.packNullable(isKnown ? null : true), timestamp);
+  return isKnown;
+}
+function readingTimeOf(context, topics) {
+  const id = hashOf(topics).slice(0, 5);
+  const [began, firsts] = [context.mark(`began:${id}`), context.mark(`firsts:${id}`)];
+  if (began.value < 0) began.value = context.now("wall");
+  return (timeMs) => {
+    if (context.place().offset === 0) firsts.value = Math.max(0, firsts.value) + 1;
+    return began.value < timeMs || firsts.value >= topics.length;
   };
 }
 
@@ -642,8 +1132,14 @@ function withSerdes(flow, { key = flow.key, value = flow.value }) {
 function withDefaultKey(flow, key) {
   return flow.key === internalKey ? { ...flow, key } : flow;
 }
-function read(graph, name, topics, { key = text, value = text, timestamp, table }) {
-  const node = graph.add({ kind: "source", name, topics, key, value, timestamp, table });
+function read(graph, name, topics, {
+  key = text,
+  value = text,
+  timestamp,
+  table,
+  preview
+}) {
+  const node = graph.add({ kind: "source", name, topics, key, value, timestamp, table, preview });
   return { graph, node, key, value, sources: [node], placedBy: [placementOf(key)], gates: [] };
 }
 function step(from, name, operator, stores) {
@@ -1078,7 +1574,7 @@ function tableOf(from, name, storeName, rowCheck) {
     const check = rowCheck?.(context, isStored() ? store.layout : void 0);
     return (record) => {
       if (record.key === null) return context.drop("null");
-      check?.(record.value);
+      check?.(record);
       update(record);
     };
   });
@@ -1330,164 +1826,6 @@ function inHashOrder(items, nameOf3) {
   return items.toSorted((a, b) => bucketOf(a) - bucketOf(b));
 }
 
-// streams/topology/lineage.ts
-init_node_20();
-var import_node_crypto = __toESM(require_node_crypto(), 1);
-
-// streams/topology/order.ts
-init_node_20();
-function ordersOf(groups) {
-  const all = groups.flat();
-  const parents = (node) => node.parents;
-  const feeding = feedingOf(all);
-  const before = new Map(all.map((node) => [node, reached([node], feeding)]));
-  const upstream = (nodes) => new Set(nodes.flatMap((node) => [...before.get(node)]));
-  const having = (trait) => all.filter(({ traits }) => traits[trait] !== void 0);
-  const groupOf = (node) => groups.find((group) => group.includes(node));
-  const loops = all.filter(
-    (node) => node.plan.kind === "source" && reached(feeding(node), (one) => [...feeding(one), ...groupOf(one)]).has(node)
-  );
-  const isBehind = (node, others) => others.some((one) => before.get(node).has(one));
-  const moveStreamTime = having("isProcessor").filter(({ traits }) => traits.needsOrder).flatMap(groupOf).filter(({ plan }) => plan.kind === "source");
-  const countUpdates = having("counts").filter((node) => isBehind(node, having("givesUpdates")));
-  const needOrder = [
-    ...having("needsOrder"),
-    ...having("prefersOrder").filter((node) => !isBehind(node, loops)),
-    ...countUpdates
-  ];
-  const feedOrder = upstream([...needOrder, ...moveStreamTime]);
-  const isBehindForeignKey = (node) => node !== void 0 && isBehind(node, having("joinsByForeignKey"));
-  const unreliable = needOrder.filter((node) => [node, node.traits.table].some(isBehindForeignKey));
-  const feedLookUps = upstream(having("looksUp").flatMap((node) => sharingWith(node, all)));
-  const feedClocks = upstream(having("hasClock"));
-  const feedAsync = reached(
-    all.filter(({ plan }) => plan.kind === "async"),
-    parents
-  );
-  const holders = having("holdsMs").filter((node) => feedClocks.has(node));
-  const feedHolders = upstream(holders);
-  function follows(node) {
-    if (isBehind(node, loops)) return "never";
-    const isChained = node.traits.isProcessor ? feedClocks.has(node) : holders.includes(node) || feedHolders.has(node) || isBehind(node, holders);
-    return isChained && !isBehind(node, having("isProcessor")) ? "always" : "if quiet";
-  }
-  const lags = /* @__PURE__ */ new Map();
-  const lagOf = (node) => lags.get(node) ?? lags.set(node, Math.max(0, ...feeding(node).map((one) => lagOf(one) + (one.traits.holdsMs ?? 0)))).get(node);
-  const isOrdered = (node) => feedOrder.has(node) || feedLookUps.has(node) || moveStreamTime.includes(node);
-  const isFirst = (node) => feedLookUps.has(node) && !having("looksUp").some((one) => before.get(one).has(node));
-  const joinedStores = (source) => having("looksUp").flatMap(({ stores }) => [...stores]).filter((store) => all.some((one) => one.stores.has(store) && reached([one], parents).has(source)));
-  const outputs = all.flatMap(({ plan }) => plan.kind === "sink" ? [plan.topic] : []).flatMap((topic) => typeof topic === "function" || topic.isRepartition ? [] : topic.name);
-  return groups.map((group) => {
-    const exact2 = stagesOf(group, (node) => sharingWith(node, group));
-    const stages = exact2 ?? stagesOf(group, () => []);
-    const clocks = having("hasClock").filter((node) => group.includes(node) || isBehind(node, group));
-    const nodeOrder = (node) => ({
-      stage: stages.get(node),
-      feedsOrder: isOrdered(node),
-      feedsAsync: feedAsync.has(node),
-      follows: follows(node.traits.clockOf ?? node),
-      lagMs: lagOf(node.traits.clockOf ?? node)
-    });
-    const sourceOrder = (node) => ({
-      isLoop: loops.includes(node),
-      movesTime: feedClocks.has(node) && !loops.includes(node),
-      isFirst: isFirst(node),
-      joinedStores: isFirst(node) && !feedClocks.has(node) && !loops.includes(node) ? joinedStores(node) : [],
-      feeders: [...reached(feeding(node), parents)].flatMap(topicsOf)
-    });
-    return {
-      nodes: new Map(group.map((node) => [node.plan.name, nodeOrder(node)])),
-      sources: new Map(
-        group.filter((node) => node.plan.kind === "source" && isOrdered(node)).map((node) => [node.plan.name, sourceOrder(node)])
-      ),
-      clockTopics: [...upstream(clocks)].flatMap(topicsOf).flatMap(({ name, isRepartition }) => isRepartition ? [] : name),
-      warnings: [
-        ...unreliable.filter((node) => group.includes(node) && !isBehind(node, unreliable)).map(
-          ({ plan, traits }) => isBehindForeignKey(traits.table) ? `Step ${plan.name} joins a stream with the result of a join by foreign key, and cannot wait for that result. After a stop and in a replay, many records find no row or an outdated one. Join the stream with one table after the other instead: stream.join(first, \u2026).selectKey(foreignKey).join(second, \u2026).` : `Step ${plan.name} depends on the order of the updates of a join by foreign key, so a backlog or a replay may give other results. For a sum, call groupBy() on the joined table, without toStream(). For a window, join a stream with one table after the other.`
-        ),
-        ...loops.filter((node) => group.includes(node) && isOrdered(node)).flatMap(topicsOf).filter(({ name }) => name.endsWith("-repartition")).map(
-          ({ name }) => `The records of topic ${name} return to the tasks that they came from, so the other inputs of these tasks cannot wait for them. Later joins, windows and folds may give other results in a replay. To keep the order, call repartition() on the other inputs too.`
-        ),
-        ...group.filter(isOrdered).flatMap(topicsOf).filter(({ name }) => outputs.includes(name)).map(
-          ({ name }) => `The application writes topic ${name} and reads it again. Such records do not keep their order, so they may be late or give other results in a replay. If the topic only moves records to their keys, use repartition().`
-        ),
-        ...holders.filter((node) => group.includes(node) && follows(node) === "if quiet").map(
-          ({ plan }) => `Step ${plan.name} holds results for a later window. A processor before it may change timestamps, so that window waits for these results only with window.quiet.ms. Without that setting, they may be late.`
-        ),
-        ...group.filter(({ plan }) => plan.kind === "source" && plan.timestamp !== void 0).filter((node) => sourceOrder(node).isFirst && sourceOrder(node).movesTime).flatMap(topicsOf).map(
-          ({ name }) => `The table of topic ${name} has a timestamp function, and feeds both a join and a window. A tombstone has no value for that function, so a replay may delete its row too early for the join. If the topic has tombstones, use Kafka's timestamps.`
-        ),
-        ...exact2 === void 0 ? [
-          "A store is used before and after mapAsync(), so the later step may see newer rows. A replay may give other results."
-        ] : []
-      ]
-    };
-  });
-}
-function feedingOf(all) {
-  const writers = new Map(all.flatMap((node) => node.plan.kind === "sink" ? [[node.plan.topic, node]] : []));
-  return (node) => [...node.parents, ...topicsOf(node).flatMap((topic) => writers.get(topic) ?? [])];
-}
-function topicsOf({ plan }) {
-  return plan.kind === "source" ? plan.topics : [];
-}
-function sharingWith({ stores }, nodes) {
-  return nodes.filter((other) => [...stores].some((store) => other.stores.has(store)));
-}
-function reached(starts, links) {
-  const found = new Set(starts.flatMap(links));
-  for (const node of found) for (const next of links(node)) found.add(next);
-  return found;
-}
-function stagesOf(nodes, mates) {
-  const stages = new Map(nodes.map((node) => [node, 0]));
-  const most = nodes.filter(({ plan }) => plan.kind === "async").length;
-  for (let hasGrown = most > 0; hasGrown; ) {
-    hasGrown = false;
-    for (const node of nodes) {
-      const stage = Math.max(
-        ...node.parents.map((one) => stages.get(one) + Number(one.plan.kind === "async")),
-        ...[node, ...mates(node)].map((one) => stages.get(one))
-      );
-      if (stage > most) return void 0;
-      hasGrown ||= stage > stages.get(node);
-      stages.set(node, stage);
-    }
-  }
-  return stages;
-}
-
-// streams/topology/lineage.ts
-function lineagesOf(nodes) {
-  const feeding = feedingOf(nodes);
-  const paths = /* @__PURE__ */ new Map();
-  const pathsOf = (some) => [...new Set(some.flatMap((node) => paths.get(node)))].sort();
-  for (const node of nodes) {
-    const { operation, table } = node.traits;
-    const before = feeding(node).length === 0 ? [""] : pathsOf(feeding(node));
-    paths.set(
-      node,
-      operation === void 0 ? before : [hashOf([operation, before, table && paths.get(table)])]
-    );
-  }
-  return (store) => {
-    const writers = nodes.filter(({ stores }) => stores.has(store)).filter(({ traits }, index) => index === 0 || traits.isProcessor || traits.operation === "AGGREGATE");
-    const subtracts = writers.some(({ traits }) => traits.subtracts);
-    const giveRows = reached(
-      writers,
-      (node) => node.traits.refreshes || node.traits.givesUpdates && !subtracts ? [] : feeding(node)
-    );
-    return {
-      topics: [...reached(writers, feeding)].flatMap(topicsOf),
-      wholeTopics: [...giveRows].filter(({ plan }) => subtracts || plan.kind === "source" && plan.table === "captured").flatMap(topicsOf),
-      fingerprint: hashOf(pathsOf(writers))
-    };
-  };
-}
-function hashOf(parts) {
-  return (0, import_node_crypto.createHash)("sha256").update(JSON.stringify(parts)).digest("base64url");
-}
-
 // streams/topology/graph.ts
 function checkName(name, what) {
   if (typeof name === "string" && /^(?!\.\.?$)[\w.-]{1,249}$/.test(name)) return name;
@@ -1561,10 +1899,11 @@ var Graph = class {
       nodes,
       isGlobal: this.#globalSources.has(nodes[0])
     }));
-    const orders = ordersOf(groups.map(({ nodes }) => nodes));
+    const members = groups.map(({ nodes }) => nodes);
+    const [orders, formerOrders] = [ordersOf(members), ordersOf(members, true)];
     const lineageOf = lineagesOf([...this.#nodes.values()]);
     return {
-      subtopologies: groups.filter(({ isGlobal }) => !isGlobal).map(({ id, nodes }) => this.#subtopology(id, nodes, orders[id], lineageOf)),
+      subtopologies: groups.filter(({ isGlobal }) => !isGlobal).map(({ id, nodes }) => this.#subtopology(id, nodes, orders[id], formerOrders[id], lineageOf)),
       globalTables: groups.filter(({ isGlobal }) => isGlobal).map(({ nodes }) => {
         const source = nodes[0].plan;
         return { source: { ...source, key: exact(source.key), children: [] }, store: storesOf(nodes)[0] };
@@ -1572,7 +1911,7 @@ var Graph = class {
       describe: () => describe(groups)
     };
   }
-  #subtopology(id, nodes, order, lineageOf) {
+  #subtopology(id, nodes, order, formerOrder, lineageOf) {
     const topicsOf2 = (sources) => sources.flatMap(({ plan }) => plan.topics);
     const hasRepartition = (sources) => topicsOf2(sources).some(({ isRepartition }) => isRepartition);
     const joins = this.#joinedSources.filter(([source]) => nodes.includes(source));
@@ -1588,6 +1927,7 @@ var Graph = class {
       stores: storesOf(nodes),
       copartitioned: joins.map(topicsOf2),
       order,
+      formerOrder,
       lineages: new Map(storesOf(nodes).map((store) => [store, lineageOf(store)]))
     };
   }
@@ -1644,213 +1984,6 @@ function checkTopology(topology) {
 // streams/dsl/captured.ts
 init_node_20();
 
-// streams/change-events.ts
-init_node_20();
-var import_node_buffer3 = __toESM(require_node_buffer(), 1);
-
-// common/logical-types.ts
-init_node_20();
-var UNITS = { days: 86400000000000n, milliseconds: 1000000n, microseconds: 1000n, nanoseconds: 1n };
-var CONNECT = "org.apache.kafka.connect.data.";
-var CONNECT_DECIMAL = `${CONNECT}Decimal`;
-var DEBEZIUM = "io.debezium.time.";
-function times(kind, unit, ...names) {
-  const text2 = kind === "timestamp" ? unit : `a ${kind} in ${unit}`;
-  return names.map((name) => [name, { text: text2, time: { kind, unit: UNITS[unit] } }]);
-}
-var TIMES = new Map([
-  ...times("timestamp", "days", "date", `${CONNECT}Date`, `${DEBEZIUM}Date`),
-  ...times("timestamp", "milliseconds", `${CONNECT}Timestamp`, `${DEBEZIUM}Timestamp`),
-  ...times("timestamp", "milliseconds", "timestamp-millis", "local-timestamp-millis"),
-  ...times(
-    "timestamp",
-    "microseconds",
-    "timestamp-micros",
-    "local-timestamp-micros",
-    `${DEBEZIUM}MicroTimestamp`
-  ),
-  ...times(
-    "timestamp",
-    "nanoseconds",
-    "timestamp-nanos",
-    "local-timestamp-nanos",
-    `${DEBEZIUM}NanoTimestamp`
-  ),
-  ...times("time of day", "milliseconds", "time-millis", `${CONNECT}Time`, `${DEBEZIUM}Time`),
-  ...times("time of day", "microseconds", "time-micros", `${DEBEZIUM}MicroTime`),
-  ...times("time of day", "nanoseconds", `${DEBEZIUM}NanoTime`),
-  ...times("duration", "microseconds", `${DEBEZIUM}MicroDuration`),
-  ...times("duration", "nanoseconds", `${DEBEZIUM}NanoDuration`)
-]);
-function meaningOf(name, scale = "0") {
-  if (typeof name !== "string") return void 0;
-  if (name === "decimal" || name === CONNECT_DECIMAL) return { text: `the scale ${String(scale)}` };
-  return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}` };
-}
-
-// streams/reset-advice.ts
-init_node_20();
-var KEEP_ROWS = ["retention.ms=-1", "retention.bytes=-1", "delete.retention.ms=604800000"];
-var CAPTURED_TOPIC_OPTIONS = ["cleanup.policy=compact,delete", ...KEEP_ROWS].map((config) => ` --config ${config}`).join("");
-function refillAdvice(table = "SCHEMA.TABLE") {
-  return `To fill the topic again, empty the copies, and call POST /connectors/NAME/snapshot?table=${table}&emptied=true on a Connect worker.`;
-}
-function tableOfTopic(topic) {
-  return /\.([^.]+\.[^.]+)$/.exec(topic)?.[1];
-}
-function keepAdvice(bootstrap, topic) {
-  return `To keep all rows of a table from now on, type: kafka-configs --bootstrap-server ${bootstrap} --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],${KEEP_ROWS.join()}'`;
-}
-
-// streams/change-events.ts
-var Digits = class {
-  source;
-  constructor(source) {
-    this.source = source;
-  }
-};
-var UNAVAILABLE = "__debezium_unavailable_value";
-var UNAVAILABLE_BYTES = import_node_buffer3.Buffer.from(UNAVAILABLE);
-var UNAVAILABLE_TEXTS = /* @__PURE__ */ new Set([
-  UNAVAILABLE,
-  UNAVAILABLE_BYTES.toString("base64"),
-  UNAVAILABLE_BYTES.toString("hex"),
-  "b68a35a7-17ad-35b3-af2a-ae46edb4545a",
-  JSON.stringify({ [UNAVAILABLE]: UNAVAILABLE })
-]);
-var WITHOUT_SCHEMA = "The record has no schema, so captured() cannot tell a decimal from text, or days from milliseconds. Set schemas.enable=true for both converters, and take a snapshot with emptied=true. Or pass { schemaless: true }, and convert such columns yourself.";
-function keyDecoder(serde, isSchemaless) {
-  const read2 = readerOf(serde, isSchemaless);
-  return (bytes2) => {
-    const { schema, payload } = read2(bytes2);
-    const key = isFields(payload) && !ArrayBuffer.isView(payload) ? columnsOf(payload, schema, serde?.schemas?.membersOf?.(bytes2)) : plain(payload, schema);
-    const columns = isFields(key) ? Object.values(key) : [];
-    return columns.length === 1 ? columns[0] : key;
-  };
-}
-function rowDecoder(serde, isSchemaless) {
-  const read2 = readerOf(serde, isSchemaless);
-  return (bytes2) => {
-    const { schema, payload } = read2(bytes2);
-    const { op, after, source } = Object(payload);
-    if (payload === null || op === "d") return null;
-    if (op === "t")
-      throw new Error(`The table was truncated, and its rows got no deletes. ${refillOf(source)}`);
-    if (typeof op !== "string" || !isFields(after))
-      throw new TypeError(
-        `captured() needs a change event with the fields op and after, but got ${shown(plain(payload))}. Remove transforms such as ExtractNewRecordState from the connector.`
-      );
-    const row = columnsOf(after, fieldOf(schema, "after"), serde?.schemas?.membersOf?.(bytes2, "after"));
-    const missing = Object.keys(row).find((column) => isUnavailable(row[column]));
-    if (missing === void 0) return row;
-    throw new Error(
-      `Column ${missing} has ${UNAVAILABLE} instead of its value. Set the connector's drift.handling.mode=repair, or give the table REPLICA IDENTITY FULL, so that each event has the whole row. ${refillOf(source)}`
-    );
-  };
-}
-function refillOf(source) {
-  const { schema, table } = Object(source);
-  return `${refillAdvice(schema && table && `${schema}.${table}`)} Then reset the application.`;
-}
-function readerOf(serde, isSchemaless) {
-  if (serde !== void 0) return (bytes2) => ({ payload: serde.decode(bytes2) });
-  let last;
-  return (bytes2) => {
-    if (bytes2[0] === 0)
-      throw new TypeError(
-        "The bytes begin with the id of a schema. Give captured() the serdes of the converter, such as { key: avro(registry), value: avro(registry) }."
-      );
-    const written = text.decode(bytes2);
-    if (last !== void 0 && written.startsWith(last.prefix))
-      return {
-        schema: last.schema,
-        payload: parse(written.slice(last.prefix.length, written.lastIndexOf("}")))
-      };
-    const parsed = parse(written);
-    if (!isSchemaless && parsed !== null && !(hasSchema(parsed) && parsed.schema))
-      throw new TypeError(WITHOUT_SCHEMA);
-    if (!hasSchema(parsed)) return { payload: parsed };
-    const { schema } = JSON.parse(written);
-    last = { prefix: `{"schema":${JSON.stringify(schema)},"payload":`, schema };
-    return { schema, payload: parsed.payload };
-  };
-}
-function hasSchema(parsed) {
-  return isFields(parsed) && "payload" in parsed && (parsed["schema"] === null || isFields(parsed["schema"]));
-}
-function parse(written) {
-  return ExactJson.parse(
-    written,
-    (_name, value, { source }) => typeof value === "number" ? new Digits(source) : value
-  );
-}
-function isFields(value) {
-  return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Digits);
-}
-function fieldOf(schema, name) {
-  return schema?.fields?.find(({ field }) => field === name);
-}
-function columnsOf(row, schema, members = []) {
-  const columns = new Map(
-    Object.entries(row).map(([name, value]) => [name, plain(value, fieldOf(schema, name))])
-  );
-  for (const [name, meaning] of members) columns.set(name, valueOf(columns.get(name) ?? null, meaning));
-  return Object.fromEntries(columns);
-}
-function valueOf(value, meaning) {
-  if (Array.isArray(value)) return value.map((item) => valueOf(item, meaning));
-  if (meaning?.base64Scale === void 0 || typeof value !== "string") return inMicroseconds(value, meaning);
-  return decimalOf(unscaledOf(value), meaning.base64Scale);
-}
-function inMicroseconds(value, meaning) {
-  const nanos = meaning?.time?.unit;
-  if (nanos === void 0 || nanos < 1000n) return value;
-  if (typeof value !== "bigint" && !Number.isInteger(value)) return value;
-  const micros = BigInt(value) * nanos / 1000n;
-  return Number.isSafeInteger(Number(micros)) ? Number(micros) : micros;
-}
-function plain(value, schema) {
-  if (value instanceof Digits) return inMicroseconds(numberOf(value.source, schema), meaningOf(schema?.name));
-  if (typeof value === "string" && schema?.name === CONNECT_DECIMAL)
-    return decimalOf(unscaledOf(value), Number(schema.parameters?.scale));
-  if (typeof value === "number" && !Number.isFinite(value)) return String(value);
-  if (ArrayBuffer.isView(value)) return import_node_buffer3.Buffer.from(value).toString("base64");
-  if (Array.isArray(value)) return value.map((item) => plain(item, schema?.items));
-  if (!isFields(value)) return value ?? null;
-  if (typeof value["toJSON"] === "function") return plain(parse(JSON.stringify(value)));
-  const fields = columnsOf(value, schema);
-  const { scale, value: unscaled } = fields;
-  return typeof scale === "number" && typeof unscaled === "string" ? decimalOf(unscaledOf(unscaled), scale) : fields;
-}
-function numberOf(source, schema) {
-  if (schema?.type === "float" || schema?.type === "double") return Number(source);
-  const exact2 = schema?.name === CONNECT_DECIMAL ? void 0 : exactNumber(Number(source), source, true);
-  if (exact2 !== void 0) return exact2;
-  const [, whole2, fraction = "", exponent = 0] = /^(-?\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(source);
-  return decimalOf(BigInt(whole2 + fraction), fraction.length - Number(exponent));
-}
-function unscaledOf(base64) {
-  const bytes2 = import_node_buffer3.Buffer.from(base64, "base64");
-  if (base64 === "" || bytes2.toString("base64") !== base64)
-    throw new TypeError(`A decimal must be Base64 or a number, but is ${shown(base64)}.`);
-  return BigInt.asIntN(8 * bytes2.length, BigInt(`0x${bytes2.toString("hex")}`));
-}
-var MAX_SCALE = 2e5;
-function decimalOf(unscaled, scale) {
-  if (!Number.isInteger(scale) || Math.abs(scale) > MAX_SCALE)
-    throw new RangeError(`A decimal cannot have the scale ${scale}.`);
-  if (scale <= 0) return String(unscaled * 10n ** BigInt(-scale));
-  if (unscaled < 0n) return `-${decimalOf(-unscaled, scale)}`;
-  const digits = String(unscaled).padStart(scale + 1, "0");
-  return `${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
-}
-function isUnavailable(value) {
-  if (typeof value === "string") return UNAVAILABLE_TEXTS.has(value);
-  if (!Array.isArray(value)) return isFields(value) && value[UNAVAILABLE] === UNAVAILABLE;
-  if (value.length === 1) return isUnavailable(value[0]);
-  return value.length === UNAVAILABLE_BYTES.length && value.every((item, at) => item === UNAVAILABLE_BYTES[at]);
-}
-
 // streams/dsl/options.ts
 init_node_20();
 var SERDES = ["name", "key", "value"];
@@ -1893,9 +2026,12 @@ function checkCount(count, what) {
 
 // streams/dsl/captured.ts
 var capturedRow = json({ largeNumbers: "bigint" });
-var eventSerdes = /* @__PURE__ */ new WeakSet();
+var eventSerdes = /* @__PURE__ */ new WeakMap();
 function isCaptured(value) {
-  return value !== void 0 && eventSerdes.has(value);
+  return eventsOf(value) !== void 0;
+}
+function eventsOf(value) {
+  return value && eventSerdes.get(value);
 }
 function captured(options) {
   const given = settingsOf("captured", options, [...SERDES, "store", "timestamp", "schemaless"]);
@@ -1905,8 +2041,16 @@ function captured(options) {
     keyDecoder(given.key, schemaless),
     (id) => typeof id === "object" ? id : { id }
   );
-  const value = serdeOf(given.value, rowDecoder(given.value, schemaless), (after) => ({ op: "c", after }));
-  eventSerdes.add(value);
+  const decode2 = rowDecoder(given.value, schemaless);
+  const value = serdeOf(
+    given.value,
+    (bytes2) => fillPlaceholders(decode2(bytes2)),
+    (after) => ({ op: "c", after })
+  );
+  eventSerdes.set(value, {
+    value: { ...value, decode: decode2 },
+    absentValuesOf: (bytes2) => absentValuesOf(bytes2, given.value)
+  });
   return { ...others, key, value };
 }
 function serdeOf(inner, decode2, messageOf2) {
@@ -2904,7 +3048,7 @@ function aggregateChanges({ flow, name: groupName }, fold, settings) {
         hasWarned2 = adds !== subtracts;
         if (hasWarned2)
           context.warn(
-            `got a row that it can ${adds ? "add, but not subtract" : "subtract, but not add"}, so a change of that row makes the sum in store ${layout.name} wrong. Check rows in or before groupBy(), and reset the application.`
+            `got a row that it can ${adds ? "add, but not subtract" : "subtract, but not add"}, so a change of that row makes the sum in store ${layout.name} wrong. Check rows in or before groupBy(). If a sum is wrong already, reset the application, which deletes its state and reads the inputs again.`
           );
       }
       const sum2 = sumAfter(context, change, sumWith, checkBothFail);
@@ -3197,7 +3341,8 @@ function compareKeys(context, own, foreign, from, key) {
   );
   if (wanted !== present && ![wanted, present].includes("undefined"))
     context.warn(
-      `looks for the foreign key ${shown(own.sampleKey)} in a table with keys such as ${shown(foreign.sampleKey)}. Keys of different types never match, so let the function by return the table's type. Read Debezium's events with captured().`
+      `looks for the foreign key ${shown(own.sampleKey)} in a table with keys such as ${shown(foreign.sampleKey)}. Keys of different types never match, so let the function by return the table's type. Read Debezium's events with captured().`,
+      `${wanted} ${present}`
     );
 }
 function announcing(own, foreign, store) {
@@ -3883,9 +4028,8 @@ var StreamsBuilder = class {
   #graph = new Graph();
   /** Functions get null for a missing key or value. If the topic has tombstones, say so: `stream<string, string | null>(topic)`. */
   stream(topics, options) {
-    return new KStream(
-      this.#read("stream", [topics].flat(), settingsOf("stream", options, [...SERDES, "timestamp"]))
-    );
+    const names = [...SERDES, "timestamp", ...isCaptured(options?.value) ? ["store"] : []];
+    return new KStream(this.#read("stream", [topics].flat(), settingsOf("stream", options, names)));
   }
   table(topic, options) {
     return new KTable(this.#table("table", topic, options), makeStream);
@@ -3925,16 +4069,24 @@ var StreamsBuilder = class {
     }));
     const timeOf2 = settings.timestamp === void 0 ? void 0 : synchronous("timestamp", settings.timestamp);
     const timestamp = timeOf2 && ((record) => checkTime(timeOf2(record.value, record.key, record), "The result of timestamp()"));
-    const hasEvents = isCaptured(settings.value);
-    const table = method !== "table" ? void 0 : hasEvents ? "captured" : "plain";
+    const events = eventsOf(settings.value);
+    const newest = /* @__PURE__ */ new Map();
+    const table = method !== "table" ? void 0 : events ? "captured" : "plain";
     const flow = read(this.#graph, this.#graph.name("KSTREAM-SOURCE", settings.name), plans, {
       ...settings,
       timestamp,
-      table
+      table,
+      ...events && {
+        value: events.value,
+        preview: (last) => newest.set(last[0].topic, { last, absent: events.absentValuesOf(last[0].value) })
+      }
     });
-    if (!hasEvents) return flow;
+    if (!events) return flow;
+    const keys = table || !settings.store ? [] : [keyValueLayout({ name: settings.store, isNamed: true, key: capturedKey, value: capturedRow })];
+    const operator = withAllColumns(newest, table ? passOn : withoutRepeats(topics, keys[0]));
     const rows = {
-      ...withTraits(flow, { operation: "CAPTURED" }),
+      // The step takes no number, because the numbers of later steps are in the names of their topics.
+      ...step(withTraits(flow, { operation: "CAPTURED" }), `${flow.node.plan.name}-rows`, operator, keys),
       key: capturedKey,
       value: capturedRow,
       placedBy: []
@@ -3978,7 +4130,7 @@ function timerStore(name, options) {
 // streams/kafka-streams.ts
 init_node_20();
 var import_node_crypto4 = __toESM(require_node_crypto(), 1);
-var import_api17 = require("./client.js");
+var import_api18 = require("./client.js");
 var import_stop_signal = require("./client.js");
 
 // streams/runtime/failures.ts
@@ -4066,10 +4218,65 @@ function messageOf(error, applicationId) {
   return void 0;
 }
 
+// streams/runtime/preview.ts
+init_node_20();
+var import_api3 = require("./client.js");
+var LAST_OFFSETS = 16;
+var TIMEOUT_MS = 1e4;
+async function previewInputs(around2, stop) {
+  const sources = around2.topology.subtopologies.flatMap(
+    ({ nodes }) => nodes.filter((node) => node.kind === "source")
+  );
+  for (const { topics, preview, value } of sources)
+    for (const { name } of preview ? topics : [])
+      try {
+        const signal = AbortSignal.any([stop, AbortSignal.timeout(TIMEOUT_MS)]);
+        const last = await lastRecordsOf(around2, name, signal);
+        await value.schemas?.prepare(
+          last.map((record) => record.value),
+          signal
+        );
+        if (last.length > 0) preview(last.sort((a, b) => b.timestamp - a.timestamp));
+      } catch (error) {
+        if (stop.aborted) return;
+        around2.settings.warn(
+          `The last record of topic ${name} cannot be read, so older rows lack the columns that were added later: ${reasonOf(error)}`
+        );
+      }
+}
+async function lastRecordsOf({ cluster, topics }, topic, signal) {
+  const partitions = Array.from({ length: topics.countOf(topic) }, (_, partition) => ({
+    topic,
+    partition,
+    timestamp: import_api3.LATEST
+  }));
+  const ends = (await (0, import_api3.listOffsets)(cluster, partitions, { signal })).flatMap((end) => end.error ? [] : end);
+  const last = /* @__PURE__ */ new Map();
+  const consumer = new import_api3.Consumer(cluster, {
+    autoOffsetReset: "earliest",
+    readCommitted: false,
+    fetchMaxWaitMs: 10,
+    onWarning() {
+    }
+  });
+  try {
+    consumer.assign(ends);
+    for (const end of ends) consumer.seek(end, Math.max(0, end.offset - LAST_OFFSETS));
+    while (ends.some((end) => consumer.lag(end) !== 0 && (last.get(end.partition)?.offset ?? -1) < end.offset)) {
+      signal.throwIfAborted();
+      for (const record of await consumer.poll({ timeoutMs: 10, signal }))
+        if (record.value) last.set(record.partition, record);
+    }
+    return [...last.values()];
+  } finally {
+    await consumer.close();
+  }
+}
+
 // streams/runtime/queries.ts
 init_node_20();
 var import_promises = __toESM(require_promises(), 1);
-var import_api3 = require("./client.js");
+var import_api4 = require("./client.js");
 
 // streams/state/store-view.ts
 init_node_20();
@@ -4125,7 +4332,7 @@ var StoreUnavailableError = class extends Error {
 };
 var GLOBAL = "global";
 var MAX_ROWS = 1e4;
-var TIMEOUT_MS = 5e3;
+var TIMEOUT_MS2 = 5e3;
 var Queries = class {
   #around;
   #worker;
@@ -4168,14 +4375,14 @@ var Queries = class {
       const store = plan.stores.find((one) => one.name === name);
       if (store === void 0) continue;
       const count = topics.countOf(changelogName(settings.applicationId, store));
-      const first = key === void 0 ? 0 : (0, import_api3.partitionOfKey)(unpack(key), count);
+      const first = key === void 0 ? 0 : (0, import_api4.partitionOfKey)(unpack(key), count);
       const isSure = key !== void 0 && sourcesOf(plan).every(({ isRepartition }) => isRepartition);
       return Array.from({ length: isSure ? 1 : count }, (_, index) => `${plan.id}_${(first + index) % count}`);
     }
     return [GLOBAL];
   }
   async #ask(question, task) {
-    for (const endMs = performance.now() + TIMEOUT_MS; ; await (0, import_promises.setTimeout)(100))
+    for (const endMs = performance.now() + TIMEOUT_MS2; ; await (0, import_promises.setTimeout)(100))
       try {
         return this.#isOwn(task) || this.#rowsOf(question.store, task) ? this.localRows(question, task) : await this.#askOwner(question, task);
       } catch (error) {
@@ -4197,7 +4404,7 @@ var Queries = class {
     const { status, answer: answer2 } = await fetch(`http://${address}/rows/${store}?${search.toString()}`, {
       headers: settings.query.token ? { authorization: `Bearer ${settings.query.token}` } : {},
       redirect: "error",
-      signal: AbortSignal.timeout(TIMEOUT_MS)
+      signal: AbortSignal.timeout(TIMEOUT_MS2)
     }).then(async (response) => ({ status: response.status, answer: await response.json() })).catch((error) => ({ status: 503, answer: { message: reasonOf(error.cause ?? error) } }));
     if (status === 200) return answer2;
     throw new (status === 503 ? StoreUnavailableError : RangeError)(
@@ -4351,7 +4558,7 @@ function stateOf({ files }) {
 }
 
 // streams/runtime/query-server.ts
-var import_api4 = require("./client.js");
+var import_api5 = require("./client.js");
 var LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/i;
 var MAX_CONNECTIONS = 1e3;
 async function serveQueries(around2, application) {
@@ -4359,9 +4566,9 @@ async function serveQueries(around2, application) {
   if (listener === void 0) return void 0;
   const [, host, port] = /^([\w.-]+|\[[\da-f:]+\]):(\d+)$/i.exec(listener) ?? [];
   if (host === void 0)
-    throw new import_api4.ConfigError(`query.listener is "${listener}". It must be HOST:PORT, such as 127.0.0.1:7070.`);
+    throw new import_api5.ConfigError(`query.listener is "${listener}". It must be HOST:PORT, such as 127.0.0.1:7070.`);
   if (!token && !LOOPBACK.test(host))
-    throw new import_api4.ConfigError(
+    throw new import_api5.ConfigError(
       `query.listener is ${listener}, so other machines could read all stores. Set query.token, or listen on 127.0.0.1.`
     );
   const routes = (request, response) => {
@@ -4376,7 +4583,7 @@ async function serveQueries(around2, application) {
   const place = { host: host.replaceAll(/[[\]]/g, ""), port: Number(port) };
   const server = await serve(place, { maxConnections: MAX_CONNECTIONS, onError }, routes).catch(
     (error) => {
-      throw new import_api4.ConfigError(
+      throw new import_api5.ConfigError(
         `query.listener ${listener} cannot be opened: ${reasonOf(error)} Each process needs its own port. Port 0 takes a free one.`
       );
     }
@@ -4487,7 +4694,7 @@ function schemaUsesOf({ subtopologies, globalTables }, applicationId) {
 
 // streams/runtime/restorer.ts
 init_node_20();
-var import_api5 = require("./client.js");
+var import_api6 = require("./client.js");
 
 // streams/tasks/restore.ts
 init_node_20();
@@ -4683,7 +4890,7 @@ var Restorer = class {
     const { groupId: _group, groupInstanceId: _instance, ...options } = around2.settings.consumer;
     this.#around = around2;
     this.#alarm = alarm;
-    this.#consumer = new import_api5.Consumer(around2.cluster, {
+    this.#consumer = new import_api6.Consumer(around2.cluster, {
       ...options,
       readCommitted: true,
       autoOffsetReset: "none",
@@ -4718,9 +4925,9 @@ var Restorer = class {
     const offsets = feeds.map(({ offset }) => offset);
     const sinceMs = performance.now();
     await Promise.all([ready, this.#noteCuts(feeds)]);
-    const ends = await (0, import_api5.listOffsets)(
+    const ends = await (0, import_api6.listOffsets)(
       this.#around.cluster,
-      feeds.map(({ topic, partition }) => ({ topic, partition, timestamp: import_api5.LATEST }))
+      feeds.map(({ topic, partition }) => ({ topic, partition, timestamp: import_api6.LATEST }))
     );
     for (const [index, feed] of feeds.entries()) {
       const end = ends[index];
@@ -4743,9 +4950,9 @@ var Restorer = class {
   async #noteCuts(all) {
     const feeds = all.filter(({ store }) => store.table.plan.retentionMs !== void 0);
     if (feeds.length === 0) return;
-    const starts = await (0, import_api5.listOffsets)(
+    const starts = await (0, import_api6.listOffsets)(
       this.#around.cluster,
-      feeds.map(({ topic, partition }) => ({ topic, partition, timestamp: import_api5.EARLIEST }))
+      feeds.map(({ topic, partition }) => ({ topic, partition, timestamp: import_api6.EARLIEST }))
     );
     for (const [index, start2] of starts.entries()) {
       if (start2.error !== void 0) throw start2.error;
@@ -4764,7 +4971,7 @@ var Restorer = class {
         this.#advance();
         if (admitted !== records) await this.#around.schemas.pause();
       } catch (error) {
-        if (!(error instanceof import_api5.NoPositionError)) throw error;
+        if (!(error instanceof import_api6.NoPositionError)) throw error;
         const feed = this.#feeds.get(nameOf2(error));
         if (feed === void 0) continue;
         this.#startOver(
@@ -4944,7 +5151,7 @@ var Schemas = class {
 init_node_20();
 var import_node_os2 = __toESM(require_node_os(), 1);
 var import_node_path = __toESM(require_node_path(), 1);
-var import_api6 = require("./client.js");
+var import_api7 = require("./client.js");
 
 // streams/state/memory.ts
 init_node_20();
@@ -4993,7 +5200,7 @@ var INSTEAD = [
   [/timestamp\.extractor/, "Give a timestamp function to stream or table instead."],
   [/exception\.handler|dead\.letter/, "Use onError instead."]
 ];
-var Prefixed = class extends import_api6.ClientProperties {
+var Prefixed = class extends import_api7.ClientProperties {
   #read;
   #prefixes;
   constructor(read2, ...prefixes) {
@@ -5007,7 +5214,7 @@ var Prefixed = class extends import_api6.ClientProperties {
 };
 async function settingsOf2(config, topology) {
   const { properties, onError = "stop", onWarning, onRestore, ...keys } = config;
-  const given = [new import_api6.ClientProperties(keys), ...properties ? [properties] : []];
+  const given = [new import_api7.ClientProperties(keys), ...properties ? [properties] : []];
   for (const one of given) await one.resolve(process.env);
   const known = /* @__PURE__ */ new Set();
   const read2 = (key) => known.add(key) && (given[0].text(key) ?? given[1]?.text(key));
@@ -5044,7 +5251,7 @@ async function settingsOf2(config, topology) {
     acceptableLag: own.integer("acceptable.recovery.lag") ?? 1e4,
     maxIdleMs: own.integer("max.task.idle.ms", -1) ?? 1e3,
     isIdleSet: own.integer("max.task.idle.ms", -1) !== void 0,
-    keepsFormerDefault: false,
+    formerMarks: [],
     acceptedChange: own.text("accept.topology.change"),
     quietMs: own.integer("window.quiet.ms"),
     lateTopic: own.text("late.records.topic") || void 0,
@@ -5061,7 +5268,7 @@ async function settingsOf2(config, topology) {
       token: own.text("query.token"),
       advertised: own.text("application.server")
     },
-    cluster: { clientId: applicationId, ...await (0, import_api6.clusterOptionsOf)(own), onWarning: warn },
+    cluster: { clientId: applicationId, ...await (0, import_api7.clusterOptionsOf)(own), onWarning: warn },
     consumer,
     producer: {
       transactionTimeoutMs: Math.max(TRANSACTION_TIMEOUT_MS, stepMs) + commitIntervalMs,
@@ -5069,25 +5276,36 @@ async function settingsOf2(config, topology) {
     },
     onError,
     warn,
+    warnUntilAccepted: warnerWithout(own.text("accept.warnings"), warn),
     onRestore: onRestore ?? ((progress) => void (progress.elapsedMs >= 1e3 && say(progressText(progress))))
   };
   for (const name of names)
     if (!known.has(name) && !READ_ON_DEMAND.test(name)) warn(unknownKey(name, [...known, ...OPTIONS]));
   if (!/^[\w-][\w.-]{0,199}$/.test(applicationId))
-    throw new import_api6.ConfigError(
+    throw new import_api7.ConfigError(
       `application.id is "${applicationId}". It must have 1 to 200 letters, digits, dots, dashes or underscores.`
     );
   if (settings.cluster.bootstrap.length === 0)
-    throw new import_api6.ConfigError("bootstrap.servers is missing. Name a broker, such as 'localhost:9092'.");
+    throw new import_api7.ConfigError("bootstrap.servers is missing. Name a broker, such as 'localhost:9092'.");
   if (isExactlyOnce && settings.producer.transactionTimeoutMs <= commitIntervalMs)
-    throw new import_api6.ConfigError(
+    throw new import_api7.ConfigError(
       `transaction.timeout.ms is ${settings.producer.transactionTimeoutMs}. It must be above commit.interval.ms, which is ${commitIntervalMs}.`
     );
   if (settings.quietMs !== void 0 && settings.maxIdleMs < 0)
-    throw new import_api6.ConfigError(
+    throw new import_api7.ConfigError(
       "window.quiet.ms needs watermarks, and max.task.idle.ms=-1 turns them off. Remove one of the two."
     );
   return settings;
+}
+function warnerWithout(accepted, warn) {
+  const silent = new Set(accepted?.match(/\w+/g));
+  return (message, subject = message) => {
+    const token = tokenOf([subject]);
+    if (!silent.has(token))
+      warn(`${message}
+If all is well, add ${token} to accept.warnings to end this warning.`);
+    silent.add(token);
+  };
 }
 function consumerOf(properties, isExactlyOnce) {
   return {
@@ -5101,16 +5319,16 @@ function consumerOf(properties, isExactlyOnce) {
     // A new partition holds back time until a task has it.
     metadataMaxAgeMs: 5e3,
     autoOffsetReset: "none",
-    ...(0, import_api6.consumerOptionsOf)(properties),
+    ...(0, import_api7.consumerOptionsOf)(properties),
     ...isExactlyOnce && { readCommitted: true },
     groupProtocol: "classic",
     autoCommit: false
   };
 }
 function producerOf(properties) {
-  const { transactionalId: _, ...options } = (0, import_api6.producerOptionsOf)(properties);
+  const { transactionalId: _, ...options } = (0, import_api7.producerOptionsOf)(properties);
   if (options.acks === 0 || options.partitioner !== void 0 || options.ignoreKeys)
-    throw new import_api6.ConfigError(
+    throw new import_api7.ConfigError(
       "Streams cannot work with acks=0, partitioner.class or partitioner.ignore.keys. Remove that setting."
     );
   return {
@@ -5127,7 +5345,7 @@ function defaultStateDir() {
 function unknownKey(name, known) {
   const dotted = name.replaceAll(/(?<=[a-z])(?=[A-Z])|[_-]/g, ".").toLowerCase();
   const meant = nearestKey(name, known) ?? nearestKey(dotted, known);
-  if (meant !== void 0) throw new import_api6.ConfigError(`Streams has no setting ${name}. Write ${meant}.`);
+  if (meant !== void 0) throw new import_api7.ConfigError(`Streams has no setting ${name}. Write ${meant}.`);
   return `The setting ${name} has no effect. ${INSTEAD.find(([keys]) => keys.test(name))?.[1] ?? ""}`.trim();
 }
 function progressText({ store, partition, restored, total, elapsedMs }) {
@@ -5137,14 +5355,16 @@ function progressText({ store, partition, restored, total, elapsedMs }) {
 
 // streams/runtime/topics.ts
 init_node_20();
-var import_api7 = require("./client.js");
+var import_api8 = require("./client.js");
 
 // streams/tasks/offset-metadata.ts
 init_node_20();
 var import_node_buffer6 = __toESM(require_node_buffer(), 1);
 var import_node_crypto3 = __toESM(require_node_crypto(), 1);
 var VERSION = 2;
+var STEPS = "@steps:";
 var NO_LASTING_STATE = "@transient";
+var BEGAN_AT = "@began";
 var CAPTURED_FROM = "@first";
 function shapeMark({ name, shape }) {
   const hashOf3 = (text2) => (0, import_node_crypto3.createHash)("sha256").update(text2).digest();
@@ -5190,7 +5410,7 @@ function partitionCounts({ subtopologies }, applicationId, existing, resetAdvice
   const need = (topic, count, why) => {
     if ((counts.get(topic) ?? count) !== count)
       throw new StreamsError(
-        `Topic ${topic} has ${counts.get(topic)} partitions, and needs ${count}, because ${why}. Keys would not find their state. ${resetAdvice}`
+        `Topic ${topic} has ${counts.get(topic)} partitions, and needs ${count}, because ${why}. Keys would not find their state. To leave this state as it is and compute a new one, choose another application.id. ${resetAdvice}`
       );
     counts.set(topic, count);
   };
@@ -5232,19 +5452,20 @@ function merged(lists) {
 
 // streams/runtime/store-history.ts
 init_node_20();
-var STEPS = "@steps:";
-var MISSED = "....";
+var CHANGED = "@changed:";
+var [MISSED, DETACHED] = ["....", "////"];
 var ID_CHARS = 5;
 var MAX_ABSENT_STORES = 16;
 var StoreHistory = class {
   #stores;
   #settings;
   #topicIds;
-  #topicsWithoutRoom = /* @__PURE__ */ new Set();
-  constructor({ subtopologies }, settings, topicIds) {
+  #keepsState;
+  constructor({ subtopologies }, settings, topicIds, keepsState = () => true) {
     const nameOf3 = (topic) => topicName(settings.applicationId, topic);
     this.#settings = settings;
     this.#topicIds = topicIds;
+    this.#keepsState = keepsState;
     this.#stores = subtopologies.flatMap(({ lineages }) => [...lineages]).map(([plan, { topics, wholeTopics, fingerprint }]) => ({
       plan,
       changelog: changelogName(settings.applicationId, plan),
@@ -5253,15 +5474,20 @@ var StoreHistory = class {
       fingerprint: fingerprint.slice(0, MISSED.length)
     }));
   }
-  /** Call it before the `missing` changelogs are created. `offsets` are those of the topology's inputs. */
-  check(offsets, missing, resetAdvice) {
+  /**
+   * Call it before the `missing` changelogs are created. `offsets` are those of the topology's inputs. `leftBehind` is a further problem,
+   * which the token accepts too.
+   */
+  check(offsets, missing, resetAdvice, leftBehind) {
     const used = offsets.filter(({ metadata }) => (decodeMetadata(metadata)?.timeMs ?? -1) >= 0);
     const problems = this.#stores.flatMap(
       (store) => (missing.includes(store.changelog) ? lackOf(store, used) : this.#changeOf(store, used)) ?? []
     );
+    if (leftBehind !== void 0) problems.unshift(leftBehind);
     if (problems.length === 0) return;
-    const token = hashOf(this.#stores.map(({ plan, fingerprint }) => plan.name + fingerprint).sort()).replaceAll(/[^a-z]/g, "").slice(0, 8);
-    if (this.#settings.acceptedChange !== token)
+    const steps = tokenOf(this.#stores.map(({ plan, fingerprint }) => plan.name + fingerprint).sort());
+    const token = leftBehind === void 0 ? steps : steps + tokenOf([...this.#topicIds.keys(), ...missing].sort());
+    if (!this.#settings.acceptedChange?.startsWith(token))
       throw new StreamsError(
         `The topology has changed. ${problems.join(" ")} Undo the change, or set accept.topology.change=${token} to continue with the state as it is. ${resetAdvice}`
       );
@@ -5272,35 +5498,49 @@ var StoreHistory = class {
   /** The marks of an input that starts at this offset. */
   marksFrom(start2) {
     const fed = this.#stores.filter(({ topics }) => topics.includes(start2.topic));
-    const own = fed.map((store) => this.#idOf(store) + store.fingerprint).join("");
-    const present = new Set(this.#stores.map((store) => this.#idOf(store)));
-    const absent = [...entriesOf3(start2)].filter(([id]) => !present.has(id)).slice(0, MAX_ABSENT_STORES);
+    const entries = entriesOf3(start2);
+    let [own, changed] = ["", ""];
+    for (const store of this.#stores) {
+      const [id, steps] = [this.#idOf(store), stepsOf(store, start2.topic)];
+      const former = entries.get(id)?.find((one) => one !== steps && one !== MISSED);
+      if (former !== void 0) changed += id + steps + former;
+      else if (steps !== DETACHED) own += id + steps;
+      entries.delete(id);
+    }
+    const absent = [...entries].filter(([, [steps]]) => steps !== DETACHED).slice(0, MAX_ABSENT_STORES);
     const isTransient = this.#stores.length > 0 && fed.every(({ plan }) => plan.timeOf !== void 0);
+    const marks = decodeMetadata(start2.metadata ?? "")?.marks;
+    const isNew = start2.metadata === void 0 || marks === void 0 && !this.#keepsState();
+    const beganAt = isNew ? start2.offset : new Map(marks).get(BEGAN_AT);
     return (offset, hasProcessed) => {
-      const entries = own + absent.map(([id, steps]) => id + (hasProcessed ? MISSED : steps)).join("");
+      const listed = own + absent.map(([id, [steps]]) => id + (hasProcessed ? MISSED : steps)).join("");
       return [
-        [STEPS + entries, entries === "" ? -1 : offset],
+        [STEPS + listed, listed + changed === "" ? -1 : offset],
+        [CHANGED + changed, changed === "" ? -1 : offset],
+        [BEGAN_AT, beganAt || -1],
         [NO_LASTING_STATE, isTransient ? offset : -1]
       ];
     };
   }
   /** The topic's offsets are committed without these marks. */
   reportNoRoom(topic) {
-    if (this.#topicsWithoutRoom.has(topic)) return;
-    this.#topicsWithoutRoom.add(topic);
-    this.#settings.warn(
-      `Topic ${topic} feeds too many stores to list them in the metadata of its offsets. So the next deploy cannot notice changed steps, or a store that returns. Reset the application after such a change.`
+    this.#settings.warnUntilAccepted(
+      `Topic ${topic} feeds too many stores to list them in the metadata of its offsets. So the next deploy cannot notice changed steps, or a store that returns. Such a change would mix old and new results.`
     );
   }
   #changeOf(store, offsets) {
     const id = this.#idOf(store);
-    for (const offset of offsets) {
-      const steps = entriesOf3(offset).get(id);
-      if (steps === MISSED)
-        return `Store ${store.plan.name} has missed records of topic ${offset.topic}, because a topology without this store has read them.`;
-      if (steps !== void 0 && (steps !== store.fingerprint || !store.topics.includes(offset.topic)))
-        return `Store ${store.plan.name} was filled by other steps than it has before it now, so it would mix old and new results.`;
-    }
+    const entries = offsets.map((offset) => ({ topic: offset.topic, steps: entriesOf3(offset).get(id) ?? [] }));
+    const missed = entries.find(({ steps }) => steps[0] === MISSED);
+    if (missed !== void 0)
+      return `Store ${store.plan.name} has missed records of topic ${missed.topic}, because a topology without this store has read them.`;
+    if (entries.every(({ topic, steps }) => steps.length === 0 || steps[0] === stepsOf(store, topic)))
+      return void 0;
+    if (!entries.some(({ topic, steps }) => store.topics.includes(topic) && steps.includes(store.fingerprint)))
+      return `Store ${store.plan.name} was filled by other steps than it has before it now, so it would mix old and new results.`;
+    this.#settings.warn(
+      `Store ${store.plan.name} was also filled by another version of the topology, as in a rollback. It continues with the results of both.`
+    );
     return void 0;
   }
   #idOf({ changelog }) {
@@ -5311,10 +5551,16 @@ function lackOf({ plan, wholeTopics }, offsets) {
   const read2 = offsets.find(({ topic }) => wholeTopics.includes(topic));
   return read2 && `Store ${plan.name} is new, and would lack the rows that the application has already read from topic ${read2.topic}, so its results would be wrong.`;
 }
+function stepsOf({ topics, fingerprint }, topic) {
+  return topics.includes(topic) ? fingerprint : DETACHED;
+}
 function entriesOf3({ offset, metadata = "" }) {
-  const [name = ""] = decodeMetadata(metadata)?.marks.find(([one, value]) => one.startsWith(STEPS) && value === offset) ?? [];
-  const entries = name.slice(STEPS.length).match(/.{9}/g) ?? [];
-  return new Map(entries.map((entry) => [entry.slice(0, ID_CHARS), entry.slice(ID_CHARS)]));
+  const names = decodeMetadata(metadata)?.marks.flatMap(([name, value]) => value === offset ? name : []);
+  const listIn = (mark) => names?.find((name) => name.startsWith(mark))?.slice(mark.length);
+  const entries = [listIn(STEPS)?.match(/.{9}/g), listIn(CHANGED)?.match(/.{13}/g)].flatMap(
+    (all) => all ?? []
+  );
+  return new Map(entries.map((entry) => [entry.slice(0, ID_CHARS), entry.slice(ID_CHARS).match(/.{4}/g)]));
 }
 
 // streams/runtime/topics.ts
@@ -5331,6 +5577,8 @@ var Topics = class {
   history;
   /** When a broker last answered. `check` asks each second. */
   heardAtMs = performance.now();
+  /** Whether the stores had records at the start, although an input had no offset of a task. */
+  keepsState = false;
   #globals;
   #outputs;
   #cluster;
@@ -5360,7 +5608,7 @@ var Topics = class {
         (node) => node.kind === "source" && node.table ? [[node.topics[0].name, node.table]] : []
       )
     );
-    this.history = new StoreHistory(topology, settings, this.#ids);
+    this.history = new StoreHistory(topology, settings, this.#ids, () => this.keepsState);
     this.#globals = globalTables.map(({ source }) => source.topics[0].name);
     const outputs = subtopologies.flatMap(sinksOf).flatMap(({ name, isRepartition }) => isRepartition ? [] : name);
     this.#outputs = [
@@ -5368,12 +5616,18 @@ var Topics = class {
     ];
   }
   get resetAdvice() {
-    return `To compute the state again, stop all processes and type: ${this.resetCommand}`;
-  }
-  get resetCommand() {
     const { applicationId, cluster } = this.#settings;
     const inputs = this.sources.filter((topic) => !this.repartitions.includes(topic));
-    return `kafka-streams-application-reset --bootstrap-server ${cluster.bootstrap[0]} --application-id ${applicationId} --input-topics ${inputs.join()}`;
+    return `A reset deletes the state, and computes it again from the records that the inputs still have. For that, stop all processes and type: kafka-streams-application-reset --bootstrap-server ${cluster.bootstrap[0]} --application-id ${applicationId} --input-topics ${inputs.join()}`;
+  }
+  /** An offset that a tool has set has no marks. So the checks of a captured table begin anew there, in each release. */
+  confirmAdvice(condition, partitions, to = "--shift-by 0") {
+    return `If ${condition}, keep the state: stop all processes, and type: ${this.#offsetsCommand([partitions], to)}
+`;
+  }
+  #offsetsCommand(topics, to) {
+    const { applicationId, cluster } = this.#settings;
+    return `kafka-consumer-groups --bootstrap-server ${cluster.bootstrap[0]} --group ${applicationId} --reset-offsets --execute ${topics.map((topic) => `--topic ${topic}`).join(" ")} ${to}`;
   }
   idOf(topic) {
     return this.#ids.get(topic);
@@ -5398,7 +5652,7 @@ var Topics = class {
       (topic) => `The output topic ${topic} does not exist. ${createIt(topic)}`,
       { create: true }
     );
-    const offsets = await (0, import_api7.listGroupOffsets)(this.#cluster, this.#settings.applicationId);
+    const offsets = await (0, import_api8.listGroupOffsets)(this.#cluster, this.#settings.applicationId);
     const missing = await this.#look(internal2);
     this.#checkShapes(offsets, missing);
     this.#checkCaptured(offsets);
@@ -5410,11 +5664,11 @@ var Topics = class {
       this.resetAdvice
     );
     const addsTopics = missing.length > 0 && this.#historyOf(offsets).length > 0;
-    if (addsTopics) await this.#checkFormerTopics(offsets, missing, formerChangelogs);
     this.history.check(
       offsets.filter(({ topic }) => this.sources.includes(topic)),
       missing,
-      this.resetAdvice
+      this.resetAdvice,
+      addsTopics ? await this.#leftBehind(offsets, missing, formerChangelogs) : void 0
     );
     if (addsTopics)
       for (const { name } of missing.flatMap((topic) => this.changelogs.get(topic) ?? []))
@@ -5423,7 +5677,7 @@ var Topics = class {
         );
     if (missing.length > 0) await this.#create(missing, counts);
     const compacted = [...this.changelogs.keys(), ...this.#globals];
-    for (const { name, entries } of await (0, import_api7.describeConfigs)(
+    for (const { name, entries } of await (0, import_api8.describeConfigs)(
       this.#cluster,
       compacted.map((name2) => ({ type: "topic", name: name2 }))
     )) {
@@ -5446,8 +5700,8 @@ var Topics = class {
     const oldestMs = (marks.get(`${plan.name}:latest`) ?? Infinity) - (plan.retentionMs ?? 0);
     if (position.cutAtMs !== void 0 && keptMs >= 0 && oldestMs < position.cutAtMs - keptMs)
       throw new StreamsError(
-        `The retention of topic ${topic} has deleted records of partition ${partition} that open windows of store ${plan.name} may need. Their results could be too low. ${this.resetAdvice}
-To continue with the rest instead: kafka-configs --bootstrap-server ${this.#settings.cluster.bootstrap[0]} --alter --topic ${topic} --add-config retention.ms=-1`
+        `The retention of topic ${topic} has deleted records of partition ${partition} that open windows of store ${plan.name} may need. Their results could be too low. To continue with the rest: kafka-configs --bootstrap-server ${this.#settings.cluster.bootstrap[0]} --alter --topic ${topic} --add-config retention.ms=-1
+${this.resetAdvice}`
       );
     position.cutAtMs = void 0;
   }
@@ -5472,7 +5726,7 @@ To continue with the rest instead: kafka-configs --bootstrap-server ${this.#sett
     this.heardAtMs = performance.now();
     for (const { name, errorCode, topicId, partitions } of topics) {
       if (errorCode === NOT_AUTHORIZED)
-        throw new import_api7.KafkaError(
+        throw new import_api8.KafkaError(
           "TOPIC_AUTHORIZATION_FAILED",
           `Not authorized to ${create ? "use or create" : "use"} topic ${name}.`
         );
@@ -5513,38 +5767,32 @@ To continue with the rest instead: kafka-configs --bootstrap-server ${this.#sett
       const rows = topicName(this.#settings.applicationId, rowsTopicOf(topic));
       if (offsetsOf(topic).length === 0 && this.#historyOf(offsetsOf(rows)).length > 0)
         throw new StreamsError(
-          `Topic ${topic} was created again, and its table still has the former rows. ${this.resetAdvice}`
+          `Topic ${topic} was created again, or its offsets have expired. Its table still has the former rows. ${this.confirmAdvice("no row is gone without a delete in the topic, and the table may read the topic again", topic, "--to-earliest")}${this.resetAdvice}`
         );
     }
   }
   /** Kafka forgets the offsets of a group that has been away for seven days. The stores would then count their inputs twice. */
   async #checkOffsets(offsets, missing) {
-    const { applicationId, warn, cluster } = this.#settings;
+    const { applicationId, warn } = this.#settings;
     const moved = this.sources.filter((topic) => {
       const own = offsets.filter((one) => one.topic === topic);
       return !missing.includes(topic) && (own.length === 0 || own.some(({ metadata }) => decodeMetadata(metadata) === void 0));
     });
     if (moved.length === 0 || !await this.#hasRecord([...this.changelogs.keys()].filter((topic) => !missing.includes(topic))))
       return;
-    const now = await (0, import_api7.listGroupOffsets)(this.#cluster, applicationId);
+    this.keepsState = true;
+    const now = await (0, import_api8.listGroupOffsets)(this.#cluster, applicationId);
     if (now.length > offsets.length) return;
     if (now.length > 0)
       return warn(
-        `The offsets of ${moved.join(", ")} are new or were moved, and the stores keep their state. A record that is read again counts again, or is late. ${this.resetAdvice}`
+        `The offsets of ${moved.join(", ")} are new or were moved, and the stores keep their state. A record that is read again counts again, or is late. If you meant that, no action is needed. ${this.resetAdvice}`
       );
-    const reset = (topics, to) => topics.length === 0 ? [] : [
-      `kafka-consumer-groups --bootstrap-server ${cluster.bootstrap[0]} --group ${applicationId} --reset-offsets --execute ${topics.map((topic) => `--topic ${topic}`).join(" ")} ${to}`
-    ];
-    const commands = [
-      ...reset(
-        this.sources.filter((topic) => !this.repartitions.includes(topic)),
-        "--to-datetime TIME"
-      ),
-      ...reset(this.repartitions, "--to-latest")
-    ];
+    const inputs = this.sources.filter((topic) => !this.repartitions.includes(topic));
+    const commands = [this.#offsetsCommand(inputs, "--to-datetime TIME")];
+    if (this.repartitions.length > 0) commands.push(this.#offsetsCommand(this.repartitions, "--to-latest"));
     throw new StreamsError(
-      `Group ${applicationId} has no offsets, but its stores have state. The offsets have expired or were deleted, so records would count twice. ${this.resetAdvice}
-To keep the state instead, and continue from the TIME of the last stop: ${commands.join("; ")}`
+      `Group ${applicationId} has no offsets, but its stores have state. The offsets have expired or were deleted, so records would count twice. To keep the state, and continue from the TIME of the last stop: ${commands.join("; ")}
+${this.resetAdvice}`
     );
   }
   /** Aborted records do not count. */
@@ -5556,7 +5804,7 @@ To keep the state instead, and continue from the TIME of the last stop: ${comman
         offset: "earliest"
       }))
     );
-    const consumer = new import_api7.Consumer(this.#cluster, { readCommitted: true, fetchMaxWaitMs: 10 });
+    const consumer = new import_api8.Consumer(this.#cluster, { readCommitted: true, fetchMaxWaitMs: 10 });
     const deadlineMs = performance.now() + this.#settings.giveUpMs;
     try {
       for (consumer.assign(partitions); partitions.some((one) => consumer.lag(one) !== 0); ) {
@@ -5574,9 +5822,9 @@ To keep the state instead, and continue from the TIME of the last stop: ${comman
   /** A repartition topic that is read to its end has nothing to lose, and neither has an empty changelog. */
   async #hasUnread(topic, offsets) {
     const { topics } = await this.#cluster.metadata([topic]);
-    const ends = await (0, import_api7.listOffsets)(
+    const ends = await (0, import_api8.listOffsets)(
       this.#cluster,
-      topics[0].partitions.map((_, partition) => ({ topic, partition, timestamp: import_api7.LATEST }))
+      topics[0].partitions.map((_, partition) => ({ topic, partition, timestamp: import_api8.LATEST }))
     );
     const read2 = new Map(
       offsets.filter((one) => one.topic === topic).map(({ partition, offset }) => [partition, offset])
@@ -5584,27 +5832,24 @@ To keep the state instead, and continue from the TIME of the last stop: ${comman
     return ends.some((end) => end.error !== void 0 || end.offset > (read2.get(end.partition) ?? 0));
   }
   /** An application that has processed records does not read them again. So a store with a new changelog lacks them for good. */
-  async #checkFormerTopics(offsets, missing, formerChangelogs) {
-    const again = this.resetAdvice;
+  async #leftBehind(offsets, missing, formerChangelogs) {
     const lost = missing.find((topic) => formerChangelogs.includes(topic));
     if (lost !== void 0)
       throw new StreamsError(
-        `Topic ${lost} was deleted, and it had the state of store ${this.changelogs.get(lost).name}. To continue with an empty store, give the store a new name. ${again}`
+        `Topic ${lost} was deleted, and it had the state of store ${this.changelogs.get(lost).name}. To continue with an empty store, give the store a new name. ${this.resetAdvice}`
       );
     const unused = [];
     for (const topic of await this.#unusedTopics())
       if (!missing.includes(topic) && await this.#hasUnread(topic, offsets)) unused.push(topic);
     const stores = missing.flatMap((topic) => this.changelogs.get(topic)?.name ?? []);
-    if (unused.length > 0)
-      throw new StreamsError(
-        `The topology has changed. ${stores.length > 0 ? `Store ${stores.join(", ")}` : `Topic ${missing.join(", ")}`} would start empty, and nothing would read ${unused.join(", ")}. To keep a changelog, give its store the name in that topic.${joinAdvice(unused)} To empty a repartition topic, let the former topology catch up. To drop their records, delete these topics. ${again}`
-      );
+    if (unused.length === 0) return void 0;
+    return `${stores.length > 0 ? `Store ${stores.join(", ")}` : `Topic ${missing.join(", ")}`} would start empty, and nothing would read ${unused.join(", ")}. To keep a changelog, give its store the name in that topic.${joinAdvice(unused)} To empty a repartition topic, let the former topology catch up.`;
   }
   /** The topics of application shop-v2 look like topics of application shop. */
   async #unusedTopics() {
     const prefix = `${this.#settings.applicationId}-`;
-    const others = (await (0, import_api7.listGroups)(this.#cluster)).map(({ groupId }) => `${groupId}-`).filter((other) => other.length > prefix.length);
-    return (await (0, import_api7.listTopics)(this.#cluster)).map(({ name }) => name).filter(
+    const others = (await (0, import_api8.listGroups)(this.#cluster)).map(({ groupId }) => `${groupId}-`).filter((other) => other.length > prefix.length);
+    return (await (0, import_api8.listTopics)(this.#cluster)).map(({ name }) => name).filter(
       (name) => name.startsWith(prefix) && /-(changelog|repartition|subscription-(registration|response)(-\d+)?-topic)$/i.test(name) && !this.#ids.has(name)
     ).filter((name) => !others.some((other) => name.startsWith(other)));
   }
@@ -5616,9 +5861,9 @@ To keep the state instead, and continue from the TIME of the last stop: ${comman
       replicationFactor,
       configs: { "message.timestamp.type": "CreateTime", ...this.#configsOf(name), ...topicConfigs }
     }));
-    for (const { name, error } of await (0, import_api7.createTopics)(this.#cluster, topics))
+    for (const { name, error } of await (0, import_api8.createTopics)(this.#cluster, topics))
       if (error !== void 0 && error.error !== "TOPIC_ALREADY_EXISTS")
-        throw new import_api7.KafkaError(error.error, `The internal topic ${name} cannot be created: ${error.text}`);
+        throw new import_api8.KafkaError(error.error, `The internal topic ${name} cannot be created: ${error.text}`);
     await this.#need(names, deleted);
     const unnamed = names.flatMap((name) => this.changelogs.get(name) ?? []).filter(({ isNamed }) => !isNamed);
     if (unnamed.length > 0)
@@ -5651,7 +5896,7 @@ function joinAdvice(names) {
 init_node_20();
 var import_node_os3 = __toESM(require_node_os(), 1);
 var import_promises3 = __toESM(require_promises(), 1);
-var import_api16 = require("./client.js");
+var import_api17 = require("./client.js");
 
 // streams/state/state-file.ts
 init_node_20();
@@ -5950,6 +6195,7 @@ function best(items, scoresOf) {
 }
 
 // streams/runtime/assignor.ts
+var WAITING = "of records that wait for watermarks";
 function assignorOf(topology, settings, presence, onOutcome) {
   const layout = topology.subtopologies.map((plan) => ({
     id: plan.id,
@@ -5957,7 +6203,7 @@ function assignorOf(topology, settings, presence, onOutcome) {
     stores: [
       ...plan.stores.map(({ name, shape }) => `${name} (${shape})`),
       // A process without watermarks would repeat records that are done, and would hold back the others.
-      ...settings.maxIdleMs !== -1 && [...plan.order.sources.values()].some(({ feeders }) => feeders.length > 0) ? ["of records that wait for watermarks"] : []
+      ...settings.maxIdleMs !== -1 && [...plan.order.sources.values()].some(({ feeders }) => feeders.length > 0) ? [WAITING] : []
     ].sort()
   }));
   let joins = 0;
@@ -6011,10 +6257,11 @@ function difference(own, others) {
     )
   );
   const only = (subject, a, b) => {
-    const parts = partsOf(a).filter((part) => !partsOf(b).includes(part));
-    return parts.length === 0 ? "" : ` Only ${subject} ${parts.join(", ")}.`;
+    const parts2 = partsOf(a).filter((part) => !part.includes(WAITING) && !partsOf(b).includes(part));
+    return parts2.length === 0 ? "" : ` Only ${subject} ${parts2.join(", ")}.`;
   };
-  return `Other processes run this application with another topology.${only("this process has", own, others)}${only("they have", others, own)} Stop them first, or choose another application.id.`;
+  const parts = only("this process has", own, others) + only("they have", others, own);
+  return parts === "" ? "Other processes run this application with the same topics and stores, but order its records differently. They have another release of brokerkit, other steps, or only one side has max.task.idle.ms=-1. Let them reach a lag of 0, stop them all, and start this process again. The state stays." : `Other processes run this application with another topology.${parts} Stop them first, or choose another application.id.`;
 }
 function bytesOf2(content) {
   return import_node_buffer7.Buffer.from(JSON.stringify(content));
@@ -6071,16 +6318,14 @@ var IdleFiles = class {
 
 // streams/runtime/shift.ts
 init_node_20();
-var import_api15 = require("./client.js");
+var import_api16 = require("./client.js");
 
 // streams/runtime/former-default.ts
 init_node_20();
-var FORMER_DEFAULT = "@0.3";
+var [FORMER_DEFAULT, FORMER_ORDER] = ["@0.3", "@0.4"];
 function withFormerDefault(settings, { subtopologies }, offsets) {
   if (settings.isIdleSet || subtopologies.every(({ order }) => order.sources.size === 0)) return settings;
-  const names = new Set(
-    offsets.flatMap(({ metadata }) => decodeMetadata(metadata ?? "")?.marks ?? []).map(([name]) => name)
-  );
+  const names = markNames(offsets);
   const stores = subtopologies.flatMap((plan) => plan.stores);
   const [hasShapes, hasFormats] = [shapeMark, formatMark].map(
     (markOf) => stores.some((store) => names.has(markOf(store)[0]))
@@ -6089,12 +6334,27 @@ function withFormerDefault(settings, { subtopologies }, offsets) {
   settings.warn(
     `The application ${settings.applicationId} comes from brokerkit 0.3, so it keeps max.task.idle.ms=0 until it is reset. Set max.task.idle.ms to 0 to keep that for good, or to 1000 so that records wait for earlier ones in idle partitions.`
   );
-  return { ...settings, maxIdleMs: 0, keepsFormerDefault: true };
+  return { ...settings, maxIdleMs: 0, formerMarks: [FORMER_DEFAULT] };
+}
+function withFormerOrder(settings, topology, offsets) {
+  const [plans, names] = [topology.subtopologies, markNames(offsets)];
+  const isFormer = names.has(FORMER_ORDER) || plans.some(({ stores }) => stores.some((store) => names.has(formatMark(store)[0]))) && ![...names].some((name) => name.startsWith(STEPS));
+  if (!isFormer || plans.every(({ order, formerOrder }) => order.sources.size === formerOrder.sources.size))
+    return { settings, topology };
+  return {
+    settings: { ...settings, formerMarks: [...settings.formerMarks, FORMER_ORDER] },
+    topology: { ...topology, subtopologies: plans.map((plan) => ({ ...plan, order: plan.formerOrder })) }
+  };
+}
+function markNames(offsets) {
+  return new Set(
+    offsets.flatMap(({ metadata }) => decodeMetadata(metadata)?.marks.map(([name]) => name) ?? [])
+  );
 }
 
 // streams/runtime/task-set.ts
 init_node_20();
-var import_api13 = require("./client.js");
+var import_api14 = require("./client.js");
 
 // streams/state/task-state.ts
 init_node_20();
@@ -6447,7 +6707,7 @@ var Schedules = class {
 
 // streams/tasks/placement.ts
 init_node_20();
-var import_api8 = require("./client.js");
+var import_api9 = require("./client.js");
 var PROOF_BITS = 24;
 var Placement = class {
   #topics;
@@ -6467,7 +6727,7 @@ var Placement = class {
     const encoder = placementOf(source.key);
     const bytes2 = encoder === source.key ? record.key : encoder.encode(key);
     const keys = this.#usual.get(topic) ?? this.#usual.set(topic, /* @__PURE__ */ new Set()).get(topic);
-    if ((0, import_api8.partitionOfKey)(bytes2, this.#count) !== partition) this.#strays.set(topic, placeText(record));
+    if ((0, import_api9.partitionOfKey)(bytes2, this.#count) !== partition) this.#strays.set(topic, placeText(record));
     else if (keys.size < this.#proofKeys) keys.add(pack(bytes2));
     else return;
     const [stray] = this.#strays.values();
@@ -6979,7 +7239,7 @@ var Task = class {
         else this.#dropLate(why, name);
       },
       countUnmatched: () => void host.badRecords.countUnmatched(name),
-      warn: (message) => host.badRecords.warn(`Step ${name} ${message}`),
+      warn: (message, subject = message) => (host.warn ?? ((text2) => host.badRecords.warn(text2)))(`Step ${name} ${message}`, name + subject),
       skipsFailures: host.badRecords.skipsFailures,
       fail: (error) => this.#fail(`Step ${name}`, error),
       defer: (portion) => void this.#deferred.set(portion, this.#turnMs),
@@ -7103,6 +7363,66 @@ var Task = class {
 
 // streams/runtime/running-task.ts
 init_node_20();
+
+// streams/runtime/next-record.ts
+init_node_20();
+var BUSY_FACTOR = 10;
+function chooseNext(view, wait, slowReader) {
+  let holder;
+  const other = nextOther(view);
+  if (other !== void 0) return { next: other, holder, wait };
+  for (const group of view.groups) {
+    const next = firstInTurn(group);
+    if (next === void 0) continue;
+    if (next.turnMs < 0) return { next, holder, wait };
+    const own = holderOf(view, next, group, slowReader);
+    const isMain = group === view.main;
+    if (own === void 0) return { next, holder, wait: isMain && !next.isTable ? void 0 : wait };
+    if (isMain) {
+      const { passes: passes2, ...rest } = busyTables(view, wait, slowReader);
+      return passes2 ? { next, holder, ...rest } : { next: void 0, holder: holder ?? own, ...rest };
+    }
+    holder ??= own;
+  }
+  return { next: void 0, holder, wait };
+}
+function nextOther(view) {
+  const { others, sorters, maxIdleMs } = view;
+  if (sorters.size > 0) {
+    for (const input of others) if (sorters.get(input)?.first) return input;
+  }
+  if (others.length < 2) return others[0]?.length ? others[0] : void 0;
+  const next = earliestOf(others);
+  return maxIdleMs >= 0 && others.some((input) => input.length === 0 && view.hasLag(input)) ? void 0 : next;
+}
+function holderOf(view, next, group, slowReader) {
+  const { turnMs } = next;
+  let holder = slowReader && turnMs > slowReader.ms ? slowReader : void 0;
+  for (const one of group)
+    if (view.maxIdleMs > 0 || one.sorter !== void 0 || one.input.awaitsValue || view.hasLag(one.input))
+      holder ??= one.holding(next, turnMs);
+  return holder;
+}
+function busyTables(view, wait, slowReader) {
+  const streams = view.main.filter(({ isTable }) => !isTable);
+  const next = firstInTurn(streams);
+  if (next === void 0 || holderOf(view, next, streams, slowReader) !== void 0) return { wait };
+  const tables = view.main.filter(
+    (one) => one.isTable && (one.turnMs <= next.turnMs || one.holding(next, next.turnMs))
+  );
+  if (!tables.every((one) => !view.hasLag(one.input) && one.hasCaughtUpWith(next))) return { wait };
+  const [nowMs, limitMs] = [view.nowMs(), BUSY_FACTOR * view.maxIdleMs];
+  wait ??= { sinceMs: nowMs, grownMs: nowMs };
+  if (nowMs < wait.sinceMs + limitMs) return { wait };
+  const lacking = tables.find(({ input }) => view.lacksRow(input, next.first));
+  if (lacking === void 0 || nowMs >= wait.grownMs + limitMs) return { wait, passes: true };
+  return { wait, awaitsLoad: { record: next.first, table: lacking.input.topic } };
+}
+function firstInTurn(inputs) {
+  let first;
+  for (const one of inputs) if (one.turnMs < (first?.turnMs ?? Infinity)) first = one;
+  return first;
+}
 
 // streams/runtime/ordered-input.ts
 init_node_20();
@@ -7455,7 +7775,7 @@ var WaitingRows = class {
 
 // streams/runtime/watermarks.ts
 init_node_20();
-var import_api9 = require("./client.js");
+var import_api10 = require("./client.js");
 var LOW = "@low";
 var DUE = "@due";
 var [BUSY_MS, CALM_MS] = [100, 1e3];
@@ -7569,16 +7889,16 @@ var Watermarks = class {
   async #survey(beganMs) {
     const { cluster, settings, topics } = this.#around;
     const offsets = new Map(
-      (await (0, import_api9.listGroupOffsets)(cluster, settings.applicationId, ASKING)).map((one) => [nameOf2(one), one])
+      (await (0, import_api10.listGroupOffsets)(cluster, settings.applicationId, ASKING)).map((one) => [nameOf2(one), one])
     );
     const queries = [...this.#rules.feeders.keys()].flatMap(
       (topic) => Array.from({ length: topics.countOf(topic) }, (_, partition) => ({
         topic,
         partition,
-        timestamp: import_api9.LATEST
+        timestamp: import_api10.LATEST
       }))
     );
-    const all = (await (0, import_api9.listOffsets)(cluster, queries, ASKING)).map((found) => {
+    const all = (await (0, import_api10.listOffsets)(cluster, queries, ASKING)).map((found) => {
       const [name, end] = [nameOf2(found), found.error === void 0 ? found.offset : Infinity];
       if (this.#ends.get(name)?.end !== end || end === Infinity)
         this.#ends.set(name, { end, sinceMs: performance.now() });
@@ -7612,7 +7932,6 @@ var Watermarks = class {
 // streams/runtime/running-task.ts
 var [STRIDE_RECORDS, MAX_STRIDES] = [1e4, 20];
 var TURN = "@turn";
-var BUSY_FACTOR = 10;
 var MAX_METADATA_CHARS = 4096;
 var RunningTask = class {
   task;
@@ -7621,29 +7940,21 @@ var RunningTask = class {
   committed;
   /** The last record that came after records that a replay would process later. */
   straggler;
-  /** A record without a partner that has held its stream beyond the usual limit, because this table is being loaded. */
   awaitsLoad;
   #consumer;
-  #maxIdleMs;
   #paused;
   #history;
   #historyMarks;
   #sorters = /* @__PURE__ */ new Map();
   #waitingRows = /* @__PURE__ */ new Map();
-  /** The joined tables among `#main`. */
+  /** The joined tables that take turns. */
   #tables;
-  /** The inputs that take turns. */
-  #main;
-  /** `#main`, and each input of a loop by itself. */
-  #groups;
-  /** No final result depends on the order of these inputs. */
-  #others;
+  #view;
   #snapshot;
   #holder;
   /** The wait ends with this turn. Earlier records that come meanwhile do not end it. */
   #held;
-  /** Since when only busy tables hold the streams, and when they last got a new key. */
-  #behind;
+  #tableWait;
   #processed = 0;
   #latestTurnMs = -1;
   /** The turns at which strides ended that the slowest reader has not passed yet. */
@@ -7657,7 +7968,6 @@ var RunningTask = class {
     this.task = task;
     this.committed = starts;
     this.#consumer = consumer;
-    this.#maxIdleMs = maxIdleMs;
     this.#paused = new Set(task.inputs);
     for (const { topic, offset, metadata = "" } of starts) {
       const input = task.inputs.find((one) => one.topic === topic);
@@ -7673,13 +7983,18 @@ var RunningTask = class {
     const groupOf = (inputs) => inputs.map(
       (input, rank) => new OrderedInput(input, rank, input.order.movesTime, this.#sorters.get(input))
     );
-    this.#main = groupOf(ordered.filter(({ order }) => !order.isLoop));
-    this.#tables = this.#main.filter(({ isTable }) => isTable);
-    this.#groups = [
-      ...ordered.filter(({ order }) => order.isLoop).map((input) => groupOf([input])),
-      this.#main
-    ];
-    this.#others = task.inputs.filter(({ order }) => !order);
+    const main = groupOf(ordered.filter(({ order }) => !order.isLoop));
+    this.#tables = main.filter(({ isTable }) => isTable);
+    this.#view = {
+      main,
+      groups: [...ordered.filter(({ order }) => order.isLoop).map((input) => groupOf([input])), main],
+      others: task.inputs.filter(({ order }) => !order),
+      sorters: this.#sorters,
+      maxIdleMs,
+      hasLag: (input) => consumer.lag(input) !== 0,
+      lacksRow: (table, record) => task.lacksRow(table, record),
+      nowMs: () => performance.now()
+    };
     this.regulate();
   }
   get isReady() {
@@ -7687,7 +8002,7 @@ var RunningTask = class {
   }
   /** Whether it waits for other partitions at times. */
   get needsWatermarks() {
-    return this.#main.length > 1 || this.#sorters.size > 0 || this.task.orderedSinks.length > 0 || this.task.hasClosers;
+    return this.#view.main.length > 1 || this.#sorters.size > 0 || this.task.orderedSinks.length > 0 || this.task.hasClosers;
   }
   /** Whether a newer snapshot may give it work. */
   get awaitsWatermarks() {
@@ -7718,7 +8033,7 @@ var RunningTask = class {
     const rows = this.#waitingRows.get(input);
     if (rows === void 0) return receive;
     const positions = this.#consumer.positions().filter(({ partition }) => partition === input.partition);
-    const ends = this.#main.map(
+    const ends = this.#view.main.map(
       (one) => (positions.find((at) => at.topic === one.input.topic)?.offset ?? Infinity) + (this.#consumer.lag(one.input) ?? Infinity)
     );
     return (record) => {
@@ -7731,18 +8046,18 @@ var RunningTask = class {
   learn(snapshot, positions) {
     if (snapshot !== this.#snapshot) {
       const timeMs = snapshot.timeOf(this.task.plan.order.clockTopics);
-      for (const group of this.#groups) for (const one of group) one.learn(snapshot, group, timeMs);
+      for (const group of this.#view.groups) for (const one of group) one.learn(snapshot, group, timeMs);
       const readers = this.task.orderedSinks.flatMap((topic) => snapshot.readersOf(topic, true));
       this.#slowestReader = readers.toSorted((a, b) => a.ms - b.ms)[0];
       this.#strides = this.#strides.filter((turnMs) => turnMs > this.#slowestReader.ms);
       this.#snapshot = snapshot;
     }
-    for (const one of this.#groups.flat()) one.reach(positions.get(nameOf2(one.input)) ?? -1);
+    for (const one of this.#view.groups.flat()) one.reach(positions.get(nameOf2(one.input)) ?? -1);
   }
   /** Gives the results that are due, although no record has come to move the time. */
   closeWindows() {
     if (!this.task.hasClosers || !this.task.hasRoom) return;
-    const toMs = Math.min(...this.#main.flatMap((one) => [one.floorMs(true), one.commonMs]));
+    const toMs = Math.min(...this.#view.main.flatMap((one) => [one.floorMs(true), one.commonMs]));
     if (toMs >= this.task.closesAtMs(false)) this.task.advance(toMs);
   }
   /** Returns false if no record may be processed now. */
@@ -7756,7 +8071,7 @@ var RunningTask = class {
   /** A sorter that waits for a writer must read on, because that writer's records may come later in the partition. */
   regulate() {
     for (const input of this.task.inputs) {
-      const own = this.#groups.flat().find((one) => one.input === input);
+      const own = this.#view.groups.flat().find((one) => one.input === input);
       if (this.waitingIn(input) <= MAX_WAITING_RECORDS || own?.sorter !== void 0 && !own.isSorted) {
         if (this.#paused.delete(input)) this.#consumer.resume([input]);
       } else if (!this.#paused.has(input)) {
@@ -7775,7 +8090,7 @@ var RunningTask = class {
         offset: position,
         marks: []
       };
-      const lowMs = this.#groups.flat().find((one) => one.input === input)?.lowMs ?? -1;
+      const lowMs = this.#view.groups.flat().find((one) => one.input === input)?.lowMs ?? -1;
       const captured2 = this.captured.find(({ topic }) => topic === input.topic);
       const needed = [
         ...captured2?.marksAt(offset, input.first, this.#consumer.lag(input)) ?? [],
@@ -7800,67 +8115,19 @@ var RunningTask = class {
   }
   #next() {
     if (!this.task.hasRoom) return void 0;
-    this.#holder = void 0;
-    let next = this.#nextOther();
-    for (const group of this.#groups) next ??= this.#nextInTurn(group);
-    if (next === void 0 && this.#holder !== void 0)
+    const slowReader = this.#strides.length > MAX_STRIDES ? this.#slowestReader : void 0;
+    const { next, holder, wait, awaitsLoad } = chooseNext(this.#view, this.#tableWait, slowReader);
+    this.#holder = holder;
+    this.#tableWait = wait;
+    this.awaitsLoad = awaitsLoad ?? this.awaitsLoad;
+    if (next === void 0 && holder !== void 0)
       this.#held ??= {
         sinceMs: performance.now(),
         turnMs: Math.max(
-          ...this.#groups.flat().map(({ sorter, input, first }) => sorter?.lastFirstMs ?? (first ? input.lowMs : -1))
+          ...this.#view.groups.flat().map(({ sorter, input, first }) => sorter?.lastFirstMs ?? (first ? input.lowMs : -1))
         )
       };
     return next;
-  }
-  /** The task waits for records that the broker has already, as Java's does (KIP-695). That saves needless updates. */
-  #nextOther() {
-    const inputs = this.#others;
-    if (this.#sorters.size > 0) {
-      for (const input of inputs) if (this.#sorters.get(input)?.first) return input;
-    }
-    if (inputs.length < 2) return inputs[0]?.length ? inputs[0] : void 0;
-    const next = earliestOf(inputs);
-    return this.#maxIdleMs >= 0 && inputs.some((input) => input.length === 0 && this.#consumer.lag(input) !== 0) ? void 0 : next;
-  }
-  #nextInTurn(group) {
-    const next = firstInTurn(group);
-    if (next === void 0 || next.turnMs < 0) return next;
-    const holder = this.#holderOf(next, group);
-    if (holder === void 0) {
-      if (group === this.#main && !next.isTable) this.#behind = void 0;
-      return next;
-    }
-    if (group === this.#main && this.#mayPassTables()) return next;
-    this.#holder ??= holder;
-    return void 0;
-  }
-  #holderOf(next, group) {
-    const { turnMs } = next;
-    let holder = this.#strides.length > MAX_STRIDES && turnMs > this.#slowestReader.ms ? this.#slowestReader : void 0;
-    for (const one of group)
-      if (this.#maxIdleMs > 0 || one.sorter !== void 0 || one.input.awaitsValue || this.#consumer.lag(one.input) !== 0)
-        holder ??= one.holding(next, turnMs);
-    return holder;
-  }
-  /**
-   * A table that keeps getting rows with old times is never idle, and may never reach the streams' time. So their wait has a limit.
-   * Only a record without a partner waits longer, while the table is being loaded.
-   */
-  #mayPassTables() {
-    if (this.#tables.length === 0) return false;
-    const streams = this.#main.filter(({ isTable }) => !isTable);
-    const next = firstInTurn(streams);
-    if (next === void 0 || this.#holderOf(next, streams) !== void 0) return false;
-    const tables = this.#tables.filter((one) => one.turnMs <= next.turnMs || one.holding(next, next.turnMs));
-    if (!tables.every((one) => this.#consumer.lag(one.input) === 0 && one.hasCaughtUpWith(next))) return false;
-    const nowMs = performance.now();
-    const { sinceMs, grownMs } = this.#behind ??= { sinceMs: nowMs, grownMs: nowMs };
-    const limitMs = BUSY_FACTOR * this.#maxIdleMs;
-    if (nowMs < sinceMs + limitMs) return false;
-    const lacking = tables.find(({ input }) => this.task.lacksRow(input, next.first));
-    if (lacking === void 0 || nowMs >= grownMs + limitMs) return true;
-    this.awaitsLoad = { record: next.first, table: lacking.input.topic };
-    return false;
   }
   /** Gives the first record of a stream the waiting rows without which it would find no partner. */
   #bringRowsForward({ first, rank, turnMs }) {
@@ -7889,10 +8156,10 @@ var RunningTask = class {
     const { input, turnMs, movesTime, isTable } = next;
     if (turnMs >= (this.#held?.turnMs ?? Infinity)) this.#held = void 0;
     if (!isTable) this.awaitsLoad = void 0;
-    if (isTable && this.#behind && this.task.lacksRow(input, next.first))
-      this.#behind.grownMs = performance.now();
+    if (isTable && this.#tableWait && this.task.lacksRow(input, next.first))
+      this.#tableWait = { ...this.#tableWait, grownMs: performance.now() };
     if (!input.order.isFirst && !input.order.isLoop) this.#bringRowsForward(next);
-    const clocks = movesTime || !this.task.hasClosers ? [] : this.#main.filter((one) => one.movesTime);
+    const clocks = movesTime || !this.task.hasClosers ? [] : this.#view.main.filter((one) => one.movesTime);
     if (clocks.length > 0) this.task.advance(Math.min(turnMs, ...clocks.map((one) => one.floorMs(false))));
     const { first } = this.#filled(input);
     if (turnMs >= 0 && !input.order.isLoop) {
@@ -7900,7 +8167,7 @@ var RunningTask = class {
       else this.#latestTurnMs = turnMs;
     }
     this.#process(input);
-    if (++this.#processed % STRIDE_RECORDS === 0 && this.#slowestReader !== void 0 && this.#groups.length === 1)
+    if (++this.#processed % STRIDE_RECORDS === 0 && this.#slowestReader !== void 0 && this.#view.groups.length === 1)
       this.#strides.push(turnMs);
   }
   #filled(input) {
@@ -7908,15 +8175,10 @@ var RunningTask = class {
     return input;
   }
 };
-function firstInTurn(inputs) {
-  let first;
-  for (const one of inputs) if (one.turnMs < (first?.turnMs ?? Infinity)) first = one;
-  return first;
-}
 
 // streams/runtime/table-inputs.ts
 init_node_20();
-var import_api12 = require("./client.js");
+var import_api13 = require("./client.js");
 
 // streams/runtime/captured-input.ts
 init_node_20();
@@ -7957,7 +8219,7 @@ var CapturedInput = class {
     const { topics } = this.#around;
     if (topics.countOf(this.topic) !== this.#partitions)
       throw new StreamsError(
-        `Topic ${this.topic} has got more partitions, so the changes of a row are no longer in order. ${refillAdvice(tableOfTopic(this.topic))} ${topics.resetAdvice}`
+        `Topic ${this.topic} has got more partitions, so the changes of a row may no longer be in order. ${this.#confirmAdvice("the application had read all changes before that")}${refillAdvice(tableOfTopic(this.topic))} ${topics.resetAdvice}`
       );
     this.#skipTo(offset);
     if (waiting === void 0 && lag === 0) this.#currentMs = Date.now();
@@ -7970,16 +8232,19 @@ var CapturedInput = class {
       [PARTITIONS, this.#partitions]
     ];
   }
+  /** It names only the partitions that the table knows, because new ones have no offset to keep. */
+  #confirmAdvice(condition) {
+    const partitions = Array.from({ length: this.#partitions }, (_, partition) => partition);
+    return this.#around.topics.confirmAdvice(condition, `${this.topic}:${partitions.join()}`);
+  }
   /** A skipped offset may have been a tombstone. That does no harm before the table's first record. */
   #skipTo(offset) {
     if (offset <= this.#nextOffset) return;
     const behindMs = Date.now() - this.#currentMs;
     const limitMs = Math.max(this.#tombstonesMs, this.#currentMs < this.#startedMs ? 0 : MINUTE_MS);
     if (behindMs > limitMs && this.#nextOffset > this.firstOffset) {
-      const { settings, topics } = this.#around;
       throw new StreamsError(
-        `The table of topic ${this.topic} may have missed deletes in partition ${this.partition}. It has been behind since ${timeText(this.#currentMs)}, and compaction keeps tombstones only for the topic's delete.retention.ms of ${this.#tombstonesMs}. ${topics.resetAdvice}
-To continue instead, and perhaps keep deleted rows: kafka-configs --bootstrap-server ${settings.cluster.bootstrap[0]} --alter --topic ${this.topic} --add-config delete.retention.ms=${2 * behindMs + 1440 * MINUTE_MS}`
+        `The table of topic ${this.topic} may have missed deletes in partition ${this.partition}. It has been behind since ${timeText(this.#currentMs)}, and compaction keeps tombstones only for the topic's delete.retention.ms of ${this.#tombstonesMs}. Transactions leave such gaps too. ${this.#confirmAdvice("no row was deleted since then")}${this.#around.topics.resetAdvice}`
       );
     }
     this.#nextOffset = offset;
@@ -8004,9 +8269,9 @@ function cleanupIn(entries) {
 }
 
 // streams/runtime/cleanup.ts
-var import_api10 = require("./client.js");
+var import_api11 = require("./client.js");
 async function cleanupOf(cluster, topic) {
-  const { error, entries } = (await (0, import_api10.describeConfigs)(cluster, [{ type: "topic", name: topic }]))[0];
+  const { error, entries } = (await (0, import_api11.describeConfigs)(cluster, [{ type: "topic", name: topic }]))[0];
   if (error?.error === "TOPIC_AUTHORIZATION_FAILED") return void 0;
   if (error !== void 0) throw error;
   return cleanupIn(entries);
@@ -8014,7 +8279,7 @@ async function cleanupOf(cluster, topic) {
 
 // streams/runtime/table-backlog.ts
 init_node_20();
-var import_api11 = require("./client.js");
+var import_api12 = require("./client.js");
 var MIN_BEHIND_MS = 6e5;
 var TableBacklog = class {
   #around;
@@ -8051,7 +8316,7 @@ var TableBacklog = class {
   }
   async #reportGap(behindMs) {
     const { cluster, topics } = this.#around;
-    const { entries } = (await (0, import_api11.describeConfigs)(cluster, [{ type: "topic", name: this.#topic }]))[0];
+    const { entries } = (await (0, import_api12.describeConfigs)(cluster, [{ type: "topic", name: this.#topic }]))[0];
     const { isCompacted, deleteRetentionMs } = cleanupIn(entries);
     const lagMs = Number(entries.find(({ name }) => name === "min.compaction.lag.ms")?.value ?? 0);
     if (!isCompacted || behindMs <= lagMs) return;
@@ -8061,7 +8326,7 @@ var TableBacklog = class {
       );
     if (this.#needsDeletes && behindMs > deleteRetentionMs)
       this.#warn(
-        `The table of topic ${this.#topic} may have missed deletes, because it is behind by more than the topic's delete.retention.ms of ${deleteRetentionMs}. ${topics.resetAdvice}`
+        `The table of topic ${this.#topic} may have missed deletes, because it is behind by more than the topic's delete.retention.ms of ${deleteRetentionMs}. If no row was deleted meanwhile, no action is needed. Otherwise write the tombstones again, or reset. ${topics.resetAdvice}`
       );
   }
 };
@@ -8080,7 +8345,8 @@ var TableInputs = class {
     for (const start2 of all) {
       const { topic, offset, metadata = "" } = start2;
       const kind = topics.tables.get(topic);
-      const beginsLate = offset > 0 && decodeMetadata(metadata) === void 0;
+      const continues = topics.keepsState && start2.metadata !== void 0;
+      const beginsLate = offset > 0 && decodeMetadata(metadata) === void 0 && !continues;
       if (kind !== "captured" && !(kind === "plain" && beginsLate)) continue;
       const [first] = await this.#firstOffsets([start2]);
       const cleanup = await cleanupOf(cluster, topic);
@@ -8088,14 +8354,14 @@ var TableInputs = class {
       if (kind === "plain") continue;
       if (beginsLate && first > 0 && cleanup?.hasRetention === false)
         this.#warn(
-          `The table of topic ${topic} is built without the topic's deleted records. That is right after a snapshot with emptied=true. If you have only turned retention off, it lacks rows. ${refillAdvice(tableOfTopic(topic))}`
+          `The table of topic ${topic} is built without the topic's deleted records. That is right after a snapshot. If you have only turned retention off, it lacks rows until the connector takes one.`
         );
       if (beginsLate && offset > first)
         this.#warn(
-          `The table of topic ${topic} does not start at the topic's first record, so it may lack rows. ${topics.resetAdvice}`
+          `The table of topic ${topic} does not start at the topic's first record, so it may lack rows until the connector takes a snapshot.`
         );
       if (cleanup === void 0)
-        this.#warn(
+        settings.warnUntilAccepted(
           `The application may not read the settings of topic ${topic}, so it cannot tell whether its table has missed deletes. Allow that: kafka-acls --bootstrap-server ${settings.cluster.bootstrap[0]} --add --allow-principal User:NAME --operation DescribeConfigs --topic ${topic}`
         );
       const input = new CapturedInput(this.#around, start2, first, cleanup?.deleteRetentionMs ?? Infinity);
@@ -8126,7 +8392,8 @@ var TableInputs = class {
     const { cluster, topics } = this.#around;
     if ((await cleanupOf(cluster, topic))?.hasRetention === false) return this.#emptied(topic);
     return new StreamsError(
-      `Topic ${topic} has lost changes that the application had not read, so its table is outdated. ${this.#cure(topic)} ${topics.resetAdvice}`
+      `Topic ${topic} has lost changes that the application had not read, so its table may be outdated. ${this.#cure(topic)}
+${topics.confirmAdvice("none of the lost changes was a delete", topic)}${topics.resetAdvice}`
     );
   }
   /** Retention takes only records that the store has. But the rows of an emptied topic get no deletes. */
@@ -8137,13 +8404,14 @@ var TableInputs = class {
     if (cleanup?.hasRetention === false) throw this.#emptied(input.topic);
     if (cleanup === void 0)
       this.#warn(
-        `Topic ${input.topic} has lost its first records. If it was emptied, its table still has the former rows. ${topics.resetAdvice}`
+        `Topic ${input.topic} has lost its first records. After retention, no action is needed. If it was emptied, its table still has the former rows. ${topics.resetAdvice}`
       );
     input.firstOffset = first;
   }
   #emptied(topic) {
+    const { topics } = this.#around;
     return new StreamsError(
-      `Topic ${topic} was emptied, and its table still has the former rows. If you have only turned its retention off, first let the connector take a snapshot. ${this.#around.topics.resetAdvice}`
+      `Topic ${topic} was emptied, or has lost its first records. Its table still has the former rows. ${topics.confirmAdvice("the application had read those records, and no row is gone without a delete", topic)}Otherwise let the connector take a snapshot, unless it has just done so, and reset. ${topics.resetAdvice}`
     );
   }
   /** Only warns for a plain table, which may expire rows by retention, and for offsets that an operator has set with a tool. */
@@ -8152,20 +8420,19 @@ var TableInputs = class {
     const problem = `Topic ${topic} has lost its beginning, so its table lacks the rows that have not been written since.`;
     if (topics.tables.get(topic) === "plain" || metadata !== void 0 || cleanup === void 0)
       return this.#warn(
-        `${problem} To keep all rows, compact the topic, turn its retention off, and write the rows again.`
+        `${problem} If it needs them, turn the topic's retention off, and write the rows again.`
       );
     throw new StreamsError(
       `${problem} ${this.#cure(topic)} Then start again.
-To continue without these rows instead: ${topics.resetCommand} --accept-data-loss`
+${topics.confirmAdvice("the table does not need these rows", topic, "--to-earliest")}`.trimEnd()
     );
   }
   #cure(topic) {
-    return `${keepAdvice(this.#around.settings.cluster.bootstrap[0], topic)}
-${refillAdvice(tableOfTopic(topic))}`;
+    return snapshotAdvice(this.#around.settings.cluster.bootstrap[0], topic);
   }
   async #firstOffsets(partitions) {
-    const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp: import_api12.EARLIEST }));
-    return (await (0, import_api12.listOffsets)(this.#around.cluster, queries)).map((found) => {
+    const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp: import_api13.EARLIEST }));
+    return (await (0, import_api13.listOffsets)(this.#around.cluster, queries)).map((found) => {
       if (found.error !== void 0) throw found.error;
       return found.offset;
     });
@@ -8212,6 +8479,7 @@ var TaskSet = class {
       closesQuiet: settings.quietMs !== void 0,
       maxAheadMs: settings.maxAheadMs,
       badRecords,
+      warn: settings.warnUntilAccepted,
       placements: /* @__PURE__ */ new Map(),
       maxRecordBytes: writer.producer.settings.maxRequestBytes - RECORD_OVERHEAD_BYTES,
       globals: new TaskState(
@@ -8422,12 +8690,12 @@ var TaskSet = class {
   async #firstOffsets(partitions, reset = this.#consumer.settings.autoOffsetReset) {
     if (partitions.length === 0) return [];
     const { cluster, topics } = this.#around;
-    const chosen = typeof reset === "object" ? Math.max(0, Date.now() - reset.agoMs) : reset === "latest" ? import_api13.LATEST : import_api13.EARLIEST;
+    const chosen = typeof reset === "object" ? Math.max(0, Date.now() - reset.agoMs) : reset === "latest" ? import_api14.LATEST : import_api14.EARLIEST;
     const queries = partitions.map((one) => ({
       ...one,
-      timestamp: topics.repartitions.includes(one.topic) ? import_api13.EARLIEST : chosen
+      timestamp: topics.repartitions.includes(one.topic) ? import_api14.EARLIEST : chosen
     }));
-    const found = (await (0, import_api13.listOffsets)(cluster, queries, this.#consumer.settings)).map((one) => {
+    const found = (await (0, import_api14.listOffsets)(cluster, queries, this.#consumer.settings)).map((one) => {
       if (one.error !== void 0) throw one.error;
       return { topic: one.topic, partition: one.partition, offset: one.offset };
     });
@@ -8447,7 +8715,7 @@ function sum(numbers) {
 // streams/runtime/writer.ts
 init_node_20();
 var import_node_buffer10 = __toESM(require_node_buffer(), 1);
-var import_api14 = require("./client.js");
+var import_api15 = require("./client.js");
 var MAX_KEPT_BYTES = 16 * 1024 * 1024;
 var RECORD_BYTES2 = 200;
 var COORDINATOR_MS = 2e4;
@@ -8465,12 +8733,12 @@ async function withPossibleGuarantee(cluster, settings, processId) {
     return { ...settings, isExactlyOnce: false };
   }
   try {
-    await new import_api14.Producer(cluster, { ...settings.producer, transactionalId }).close();
-    await (0, import_api14.fenceProducer)(cluster, transactionalId, { timeoutMs: COORDINATOR_MS });
+    await new import_api15.Producer(cluster, { ...settings.producer, transactionalId }).close();
+    await (0, import_api15.fenceProducer)(cluster, transactionalId, { timeoutMs: COORDINATOR_MS });
     return settings;
   } catch (error) {
-    if (error instanceof import_api14.ConfigError) return without(error.message, "Remove that setting.");
-    if (!(error instanceof import_api14.KafkaError)) throw error;
+    if (error instanceof import_api15.ConfigError) return without(error.message, "Remove that setting.");
+    if (!(error instanceof import_api15.KafkaError)) throw error;
     if (error.error.endsWith("AUTHORIZATION_FAILED"))
       return without(
         error.text,
@@ -8500,7 +8768,7 @@ var Writer = class {
     );
     this.#around = around2;
     this.#kept = (isExactlyOnce ? hasAsync : around2.topics.changelogs.size > 0) ? [] : void 0;
-    this.producer = new import_api14.Producer(around2.cluster, {
+    this.producer = new import_api15.Producer(around2.cluster, {
       ...producer,
       ...isExactlyOnce && { transactionalId: transactionalIdOf(applicationId, around2.processId) },
       onFailure: (error, record) => this.#fail(error, record)
@@ -8559,7 +8827,7 @@ var Writer = class {
     try {
       if (!this.producer.write(record, callback && this.#watched(record, callback))) this.hasRoom = false;
     } catch (error) {
-      if (!(error instanceof import_api14.KafkaError)) throw error;
+      if (!(error instanceof import_api15.KafkaError)) throw error;
       this.#failure = error;
     }
   }
@@ -8573,7 +8841,7 @@ var Writer = class {
   }
   #fail(error, { topic, partition }) {
     const where = partition === void 0 ? `topic ${topic}` : `topic ${topic}, partition ${partition},`;
-    this.#failure ??= new import_api14.KafkaError(error.error, `A record for ${where} cannot be written: ${error.text}`);
+    this.#failure ??= new import_api15.KafkaError(error.error, `A record for ${where} cannot be written: ${error.text}`);
   }
 };
 function inSafeOrder(entries, changelogs) {
@@ -8673,6 +8941,15 @@ var Shift = class {
     if (performance.now() >= this.#purgeAtMs) this.#purge(offsets);
     this.#commitAtMs = performance.now() + this.#around.settings.commitIntervalMs;
   }
+  /** The commit before tasks leave. Their next owner may have release 0.4, which would ignore deferred work. */
+  async handOver({ withFiles = false } = {}) {
+    await this.commit({ withFiles });
+    if (!this.#around.settings.formerMarks.includes(FORMER_ORDER)) return;
+    while (this.tasks.running.some(({ task }) => task.hasDeferred)) {
+      for (const { task } of this.tasks.running) task.runDeferred();
+      await this.commit();
+    }
+  }
   #waitMs() {
     const { running, globals } = this.tasks;
     if (globals === void 0 || this.#isSettling) return MAX_WAIT_MS;
@@ -8744,7 +9021,7 @@ var Shift = class {
   /** Returns the offsets of each running task. */
   #offsets() {
     const positions = this.#positions();
-    const marks = this.#around.settings.keepsFormerDefault ? [[FORMER_DEFAULT, 1]] : [];
+    const marks = this.#around.settings.formerMarks.map((name) => [name, 1]);
     return this.tasks.running.map((running) => running.offsets(positions, marks));
   }
   /** Repartition topics and the changelogs of windows have no retention, so only this call frees their space. */
@@ -8754,8 +9031,8 @@ var Shift = class {
     const expired = this.tasks.expired().filter(({ topic }) => topics.isPurged(topic));
     if (read2.length + expired.length === 0) return;
     this.#purgeAtMs = Infinity;
-    void (0, import_api15.listOffsets)(cluster, expired).then(
-      (found) => (0, import_api15.deleteRecords)(cluster, [
+    void (0, import_api16.listOffsets)(cluster, expired).then(
+      (found) => (0, import_api16.deleteRecords)(cluster, [
         ...read2,
         ...found.flatMap((one) => one.error === void 0 && one.offset > 0 ? one : [])
       ])
@@ -8815,7 +9092,7 @@ var Worker = class {
       }),
       (outcome) => this.#onOutcome(outcome)
     );
-    this.#consumer = new import_api16.Consumer(cluster, {
+    this.#consumer = new import_api17.Consumer(cluster, {
       ...settings.consumer,
       groupId: settings.applicationId,
       assignors: [assignor]
@@ -8884,14 +9161,14 @@ var Worker = class {
       try {
         this.processed += await shift.step();
       } catch (error) {
-        if (error instanceof import_api16.NoPositionError && this.#around.topics.tables.get(error.topic) === "captured")
+        if (error instanceof import_api17.NoPositionError && this.#around.topics.tables.get(error.topic) === "captured")
           throw await shift.tasks.tableInputs.lossIn(error.topic);
         if (!this.#waitsForTakeOver(error)) throw error;
       }
       if (performance.now() >= this.#choresAtMs) this.#doChores(shift);
       afterStep();
     }
-    await shift.commit({ withFiles: true });
+    await shift.handOver({ withFiles: true });
     this.#reportStraggler(shift);
     if (this.peers.length === 1 && shift.tasks.running.some(({ isAheadOfOffsets }) => isAheadOfOffsets))
       this.#around.settings.warn(
@@ -8919,7 +9196,7 @@ var Worker = class {
       onLost: () => {
         this.peers = [];
         const why = `Group ${settings.applicationId} has gone on without this process. It was cut off, or blocked for longer than session.timeout.ms.`;
-        this.interrupt(new import_api16.KafkaError("UNKNOWN_MEMBER_ID", why));
+        this.interrupt(new import_api17.KafkaError("UNKNOWN_MEMBER_ID", why));
       }
     });
   }
@@ -8928,7 +9205,7 @@ var Worker = class {
     const shift = this.#shift;
     if (shift === void 0) return;
     try {
-      await shift.commit();
+      await shift.handOver();
       shift.tasks.stop(partitions);
       then?.(shift);
       shift.wake();
@@ -9003,7 +9280,7 @@ var Worker = class {
     void this.#around.topics.check().catch((error) => passes(error) || this.interrupt(error)).finally(() => this.#isChecking = false);
   }
   #waitsForTakeOver(error) {
-    if (!(error instanceof import_api16.KafkaError && error.error === "INCONSISTENT_GROUP_PROTOCOL")) return false;
+    if (!(error instanceof import_api17.KafkaError && error.error === "INCONSISTENT_GROUP_PROTOCOL")) return false;
     const { warn, applicationId, giveUpMs } = this.#around.settings;
     const limitMs = Math.min(TAKE_OVER_MS, giveUpMs);
     if (this.#refusedSinceMs === void 0)
@@ -9016,13 +9293,13 @@ var Worker = class {
     const { processId, memberId } = folder.formerNote;
     if (processId !== void 0) await this.#fence(processId);
     if (memberId && settings.consumer.groupInstanceId === void 0)
-      await (0, import_api16.removeGroupMembers)(cluster, settings.applicationId, [{ memberId }], COURTESY).catch(() => {
+      await (0, import_api17.removeGroupMembers)(cluster, settings.applicationId, [{ memberId }], COURTESY).catch(() => {
       });
   }
   async #fence(processId) {
     const { cluster, settings } = this.#around;
     if (settings.isExactlyOnce)
-      await (0, import_api16.fenceProducer)(cluster, transactionalIdOf(settings.applicationId, processId), COURTESY).catch(
+      await (0, import_api17.fenceProducer)(cluster, transactionalIdOf(settings.applicationId, processId), COURTESY).catch(
         () => {
         }
       );
@@ -9381,7 +9658,7 @@ var KafkaStreams = class {
     const topology = this.#topology;
     const settings = await settingsOf2(this.#config, topology);
     if (this.#stop.signal.aborted) return;
-    const cluster = new import_api17.Cluster({ ...settings.cluster, onRetry: outageWarner(settings) });
+    const cluster = new import_api18.Cluster({ ...settings.cluster, onRetry: outageWarner(settings) });
     const ended = new AbortController();
     const around2 = this.#around = {
       processId: (0, import_node_crypto4.randomUUID)(),
@@ -9401,19 +9678,18 @@ var KafkaStreams = class {
       });
       await around2.topics.prepare(around2.folder.formerNote.changelogs ?? []);
       await around2.schemas.open();
+      await previewInputs(around2, this.#stop.signal);
       if (settings.maxIdleMs >= 0)
         for (const { order } of topology.subtopologies)
-          order.warnings.forEach((warning) => settings.warn(warning));
-      const inherited = withFormerDefault(
-        settings,
-        topology,
-        await (0, import_api17.listGroupOffsets)(cluster, settings.applicationId)
-      );
-      const possible = await withPossibleGuarantee(cluster, inherited, around2.processId);
-      this.#worker = new Worker({ ...around2, settings: possible }, this.#server?.address);
+          order.warnings.forEach((warning) => settings.warnUntilAccepted(warning));
+      const offsets = await (0, import_api18.listGroupOffsets)(cluster, settings.applicationId);
+      const own = offsets.filter(({ topic }) => around2.topics.sources.includes(topic));
+      const inherited = withFormerOrder(withFormerDefault(settings, topology, offsets), topology, own);
+      const possible = await withPossibleGuarantee(cluster, inherited.settings, around2.processId);
+      this.#worker = new Worker({ ...around2, ...inherited, settings: possible }, this.#server?.address);
       await this.#worker.run(this.#stop.signal, afterStep);
     } catch (error) {
-      if (this.#tooLate !== void 0 || !(error instanceof import_api17.ClosedError))
+      if (this.#tooLate !== void 0 || !(error instanceof import_api18.ClosedError))
         throw this.#tooLate ?? withResetAdvice(explained(error, settings.applicationId), around2.topics.resetAdvice);
     } finally {
       ended.abort();

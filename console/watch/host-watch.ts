@@ -122,9 +122,14 @@ function covers({ isChanging }: HostReport, { kind, about }: Finding): boolean {
 }
 
 /** The cause of an outage ends with the outage, and not only at the next run of the timer. */
-function isOutdated({ kind }: Finding, { hasEnded }: HostReport, { report }: WatchedNode): boolean {
+function isOutdated(
+  { kind }: Finding,
+  { hasEnded, causes = {} }: HostReport,
+  { report }: WatchedNode,
+): boolean {
   const isBack = report?.units && Object.values(report.units).every(({ state }) => state === 'running')
-  return hasEnded && isBack === true && OUTAGE_CAUSES.some((cause) => cause === kind)
+  const kinds = [...OUTAGE_CAUSES, ...Object.values(causes).map(({ causeKind }) => causeKind)]
+  return hasEnded && isBack === true && kinds.includes(kind)
 }
 
 function problemOf({ kind, node, problem, ...advice }: Finding, { nodes, picture }: Scene): Problem {

@@ -9,6 +9,7 @@ import { failedDisks } from './data-disks.ts'
 import { extraBrokerProblems } from './extra-broker-problems.ts'
 import type { ClusterFacts, SeenNode } from './facts.ts'
 import { fileProblems } from './file-problems.ts'
+import { quorumPortProblems } from './port-problems.ts'
 import { quorumProblems } from './quorum-problems.ts'
 import { endedProblem } from './service-problems.ts'
 
@@ -29,7 +30,7 @@ export function outageCauses(node: SeenNode, facts: ClusterFacts): Record<string
     // Without a majority, one host cannot tell whether the others have lost their data too.
     quorum: [
       ...(facts.view?.image ? ofQuorum.filter(isCause) : []),
-      ...(endedProblem(node, QUORUM_UNIT, facts) ?? []),
+      ...(endedProblem(node, QUORUM_UNIT, facts) ?? quorumPortProblems(facts)),
     ],
     ...Object.groupBy(extraBrokerProblems(facts).filter(isCause), ({ about }) => about!),
   }

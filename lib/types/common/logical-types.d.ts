@@ -13,8 +13,12 @@ export interface Meaning {
     /** The scale of a decimal that its serde returns as Base64. */
     readonly base64Scale?: number;
 }
-/** The fields of a record by their names. An array has the meaning of its items. */
-export type Members = readonly (readonly [name: string, meaning: Meaning | undefined])[];
+/** The fields of a record by their names. An array has the meaning of its items. `absent` is the value for an older record without the field. */
+export type Members = readonly (readonly [
+    name: string,
+    meaning: Meaning | undefined,
+    absent?: () => unknown
+])[];
 /** A date is a timestamp in days. A timestamp without a time zone counts as UTC. */
 type TimeKind = 'timestamp' | 'time of day' | 'duration';
 export declare const CONNECT_DECIMAL = "org.apache.kafka.connect.data.Decimal";

@@ -85,6 +85,8 @@ export interface SnapshotWish {
     readonly tables: readonly string[];
     /** The user has emptied their copies. */
     readonly areEmptied: boolean;
+    /** The user wants no snapshot, and confirms that the copies are right. */
+    readonly areConfirmed?: true;
 }
 export interface Source<S extends Settings = Settings> extends Connector<S> {
     readonly kind: 'source';

@@ -1,8 +1,10 @@
+/** The options that read a topic of change events as its database table. */
+import { type Fields } from '../change-events.js';
 import { type Serde } from '../serdes.js';
 import type { StreamRecord } from '../topology/plan.js';
 import { type Named } from './options.js';
 export interface CapturedOptions<K, V> extends Named {
-    /** The name of the store, for queries. */
+    /** The name of the store, for queries. A stream keeps the keys of its rows there, so that no snapshot repeats a row. */
     readonly store?: string;
     /** Reads the converter's keys, such as `avro(registry)`. Default: JsonConverter's. */
     readonly key?: Serde<unknown>;
@@ -15,7 +17,14 @@ export interface CapturedOptions<K, V> extends Named {
 }
 /** The form of captured rows in stores, internal topics and outputs. */
 export declare const capturedRow: Serde<unknown>;
+interface Events {
+    /** It leaves placeholders to the next steps. */
+    readonly value: Serde<unknown>;
+    readonly absentValuesOf: (bytes: Buffer) => Fields;
+}
 export declare function isCaptured(value: Serde<unknown> | undefined): boolean;
+/** Undefined unless the serde comes from `captured()`. */
+export declare function eventsOf(value: Serde<unknown> | undefined): Events | undefined;
 /**
  * For `builder.table(topic, captured({ store }))`. Values are the rows of Debezium's events. The key is the value of the primary key,
  * or an object if that has several columns.
@@ -24,3 +33,4 @@ export declare function captured<V = Record<string, unknown>, K = unknown>(optio
     readonly key: Serde<K>;
     readonly value: Serde<V>;
 };
+export {};

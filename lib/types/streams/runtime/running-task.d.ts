@@ -1,4 +1,4 @@
-/** Connects a task with the consumer: it bounds the records that wait, chooses the next one, and knows the offsets to commit. */
+/** Connects a task with the consumer: it bounds the records that wait, processes the next one, and knows the offsets to commit. */
 import type { Consumer, PartitionOffset } from '../../client/api.js';
 import type { SpoolRoom } from '../state/spool.js';
 import type { InputRecord } from '../tasks/host.js';
@@ -6,6 +6,7 @@ import { type Input } from '../tasks/input.js';
 import { type OffsetMetadata } from '../tasks/offset-metadata.js';
 import type { Task } from '../tasks/task.js';
 import type { CapturedInput } from './captured-input.js';
+import { type Choice } from './next-record.js';
 import type { StoreHistory } from './store-history.js';
 import { type Snapshot } from './watermarks.js';
 import type { Place } from '../errors.js';
@@ -26,11 +27,7 @@ export declare class RunningTask {
     committed: readonly PartitionOffset[];
     /** The last record that came after records that a replay would process later. */
     straggler: Place | undefined;
-    /** A record without a partner that has held its stream beyond the usual limit, because this table is being loaded. */
-    awaitsLoad: {
-        readonly record: Place;
-        readonly table: string;
-    } | undefined;
+    awaitsLoad: Choice['awaitsLoad'];
     /** The task's partitions are paused until now. */
     constructor(task: Task, consumer: Consumer, maxIdleMs: number, room?: SpoolRoom, starts?: readonly PartitionOffset[], history?: StoreHistory, captured?: readonly CapturedInput[]);
     get isReady(): boolean;

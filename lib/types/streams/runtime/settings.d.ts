@@ -25,6 +25,8 @@ export interface StreamsConfig {
     readonly 'max.timestamp.ahead.ms'?: Whole;
     /** The token from a refusal of a changed topology. With it, the stores go on with the state that they have. */
     readonly 'accept.topology.change'?: string;
+    /** The tokens of the warnings that you have checked, with commas between them. These warnings end. */
+    readonly 'accept.warnings'?: string;
     /** HOST:PORT at which this process answers queries over HTTP. */
     readonly 'query.listener'?: string;
     /** The bearer token of queries. A listener beyond loopback needs one. */
@@ -63,7 +65,7 @@ export declare function settingsOf(config: StreamsConfig, topology: Topology): P
     acceptableLag: number;
     maxIdleMs: number;
     isIdleSet: boolean;
-    keepsFormerDefault: boolean;
+    formerMarks: readonly string[];
     acceptedChange: string | undefined;
     quietMs: number | undefined;
     lateTopic: string | undefined;
@@ -106,6 +108,7 @@ export declare function settingsOf(config: StreamsConfig, topology: Topology): P
     };
     onError: OnError;
     warn: (message: string) => void;
+    warnUntilAccepted: (message: string, subject?: string) => void;
     onRestore: (progress: RestoreProgress) => void;
 }>;
 export {};

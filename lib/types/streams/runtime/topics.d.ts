@@ -15,9 +15,12 @@ export declare class Topics {
     readonly history: StoreHistory;
     /** When a broker last answered. `check` asks each second. */
     heardAtMs: number;
+    /** Whether the stores had records at the start, although an input had no offset of a task. */
+    keepsState: boolean;
     constructor(cluster: Cluster, topology: Topology, settings: Settings);
     get resetAdvice(): string;
-    get resetCommand(): string;
+    /** An offset that a tool has set has no marks. So the checks of a captured table begin anew there, in each release. */
+    confirmAdvice(condition: string, partitions: string, to?: string): string;
     idOf(topic: string): string;
     countOf(topic: string): number;
     /** How long compaction keeps the tombstones of a changelog or a global table. */

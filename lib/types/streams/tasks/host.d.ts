@@ -28,6 +28,8 @@ export interface TaskHost {
     readonly placements?: Map<readonly TopicPlan[], Placement>;
     readonly globals: TaskState;
     readonly badRecords: BadRecords;
+    /** Gets the warnings of steps. Without it, `badRecords` does. */
+    readonly warn?: (message: string, subject: string) => void;
     nowMs(): number;
     partitionCount(topic: string): number;
     /** By the latest metadata. An outdated epoch can only cause a needless restore. */

@@ -3,8 +3,12 @@ export interface OffsetMetadata {
     readonly timeMs: number;
     readonly marks: readonly (readonly [name: string, value: number])[];
 }
+/** Begins the name of the mark that lists the stores behind an input. Releases before 0.5 do not commit it. */
+export declare const STEPS = "@steps:";
 /** Tells the reset tool that an input fills no store, apart from windows and timers. Its value is the offset. */
 export declare const NO_LASTING_STATE = "@transient";
+/** Tells the reset tool that no record before this offset has reached the state. */
+export declare const BEGAN_AT = "@began";
 /** Only the input of a captured table has this mark. Its value is the first offset that the table knows of. */
 export declare const CAPTURED_FROM = "@first";
 /** A changelog does not show the size of its windows. This short mark does, also to a process without the store's file. */

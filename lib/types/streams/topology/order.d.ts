@@ -65,8 +65,8 @@ export interface Order {
     readonly warnings: readonly string[];
 }
 type Links = (node: GraphNode) => readonly GraphNode[];
-/** Returns the order of each group of nodes. */
-export declare function ordersOf(groups: readonly (readonly GraphNode[])[]): Order[];
+/** Returns the order of each group of nodes. With `isFormer`, a step that prefers order gets it behind a loop too, as in release 0.4. */
+export declare function ordersOf(groups: readonly (readonly GraphNode[])[], isFormer?: boolean): Order[];
 /** Links a node to its parents, and the source of a repartition topic to its sink. */
 export declare function feedingOf(all: readonly GraphNode[]): Links;
 export declare function topicsOf({ plan }: GraphNode): SourceNode['topics'];

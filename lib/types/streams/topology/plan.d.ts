@@ -20,6 +20,8 @@ export interface Subtopology {
     /** The topics of each list meet in a join, so they need the same number of partitions. Lists may overlap. */
     readonly copartitioned: readonly (readonly TopicPlan[])[];
     readonly order: Order;
+    /** The order that release 0.4 keeps. */
+    readonly formerOrder: Order;
     readonly lineages: ReadonlyMap<StorePlan, Lineage>;
 }
 /** What fills a store. */
@@ -65,6 +67,10 @@ export interface SourceNode {
     readonly timestamp?: ((record: StreamRecord) => number) | undefined;
     /** Set if `builder.table` reads the topic. */
     readonly table?: 'plain' | 'captured' | undefined;
+    /** Gets the last value of each partition of a topic when the application starts, the newest first. */
+    readonly preview?: ((last: readonly (Place & {
+        readonly value: Buffer;
+    })[]) => void) | undefined;
 }
 export interface ProcessorNode {
     readonly kind: 'processor';
@@ -128,8 +134,8 @@ export interface NodeContext {
     drop(why: DropReason | 'unmatched'): void;
     /** Counts a record that a left join passes on without a partner. */
     countUnmatched(): void;
-    /** The message follows the name of the step. */
-    warn(message: string): void;
+    /** The message follows the name of the step. If its text varies, `subject` says what the operator accepts with its token. */
+    warn(message: string, subject?: string): void;
     /** Whether `onError` lets the application go on. */
     readonly skipsFailures: boolean;
     /** Follows `onError` as if the step had thrown. If it returns, the step may go on. */

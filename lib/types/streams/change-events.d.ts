@@ -1,0 +1,17 @@
+/** Decodes the keys and values of Debezium's change events. A column gets the same JavaScript value from each converter. */
+import { Buffer } from 'node:buffer';
+import { type Serde } from './serdes.js';
+export type Fields = Record<string, unknown>;
+/** Without a serde, it reads what JsonConverter writes. */
+export declare function keyDecoder(serde: Serde<unknown> | undefined, isSchemaless: boolean): (bytes: Buffer) => unknown;
+/** The decoded rows that a snapshot has read, as opposed to those of changes. */
+export declare const snapshotRows: WeakMap<Fields, {
+    readonly writtenMs: number;
+    readonly isIncremental: boolean;
+}>;
+/** The function returns null for a deleted row. */
+export declare function rowDecoder(serde: Serde<unknown> | undefined, isSchemaless: boolean): (bytes: Buffer) => Fields | null;
+/** The columns of an event, each with its value in a row from before the column: null, the default if it is NOT NULL, or undefined. */
+export declare function absentValuesOf(bytes: Buffer, serde: Serde<unknown> | undefined): Fields;
+/** A placeholder says that a large value has not changed. This puts the former value in its place, or throws. */
+export declare function fillPlaceholders(row: Fields | null, table?: string, former?: () => Fields | null): Fields | null;
