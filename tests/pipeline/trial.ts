@@ -68,7 +68,7 @@ class Trial {
   #version: Version = 'tutorial'
   #home = 0
   readonly #seed: number
-  readonly #stops = { justified: 0, confirmed: 0, healthy: 0 }
+  readonly #stops = { justified: 0, healthy: 0 }
 
   readonly steps = {
     migrate: async () => void this.#site.steps.push(await this.#site.source.migrate(MIGRATIONS)),
@@ -305,18 +305,6 @@ class Trial {
 
   async #mendSource(trace: string): Promise<boolean> {
     const site = this.#site
-    const call = /call POST (\S+) to confirm/.exec(trace)?.[1]
-    // The catalog cannot tell an altered key column beside a rewrite from new values in that key. The operator can.
-    if (
-      call &&
-      /public\.\w+ may have other values in its key after a migration, so/.test(trace) &&
-      site.steps.join().includes('IDENTITY')
-    ) {
-      this.#stops.confirmed += 1
-      site.steps.push(`POST ${call}`)
-      await site.restart('shop', call)
-      return true
-    }
     const steps = site.steps.length
     const isMending = await site.mendSource(trace)
     if (site.steps.length > steps) this.#stops[this.#isJustified(trace) ? 'justified' : 'healthy'] += 1

@@ -13,7 +13,7 @@ import { newRowOf, type Row, type RowChange } from './pgoutput.ts'
 import type { Session } from './session.ts'
 import type { Context } from './settings.ts'
 import { scanOf, type TableScan } from './table-scan.ts'
-import type { TableState, TableStates } from './table-states.ts'
+import { ONE_ROW, type TableState, type TableStates } from './table-states.ts'
 import type { TableWatch } from './table-watch.ts'
 import type { Table } from './table.ts'
 
@@ -170,21 +170,23 @@ export class IncrementalSnapshot {
     // The table's warnings come only with its first chunk.
     const log = { ...this.#context.log, ...(reading.last && { warn: () => {} }) }
     const scan = await scanOf(session, this.#catalog, { ...this.#context, log }, listed, reading.state)
+    const isOneRow = reading.state.filter === ONE_ROW
     if (scan.key.length === 0) {
-      states.update(fullName(listed), { read: 'blocking' })
+      if (isOneRow) states.endReading(fullName(listed))
+      else states.update(fullName(listed), { read: 'blocking' })
       return true
     }
     reading.last ??= await scan.lastPlace()
     const rows = new Map<string, Row>()
     let [chars, place] = [0, '']
-    for await (const batch of scan.rows(reading.limit, reading.last))
+    for await (const batch of scan.rows(isOneRow ? 1 : reading.limit, reading.last))
       for (const row of batch) {
         if (chars > MAX_CHUNK_CHARS) break
         rows.set((place = scan.placeOf(row)), row)
         for (const text of row) chars += text?.length ?? 0
       }
     const isCut = chars > MAX_CHUNK_CHARS
-    const end = isCut || rows.size === reading.limit ? place : undefined
+    const end = !isOneRow && (isCut || rows.size === reading.limit) ? place : undefined
     reading.limit = isCut ? rows.size : Math.min(2 * reading.limit, this.#maxRows)
     this.#chunk = { reading, scan, lsn: await session.walEnd(), rows, end, isSpoiled: false }
     return true

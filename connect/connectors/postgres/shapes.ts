@@ -17,6 +17,8 @@ export interface ColumnShape {
   readonly form?: string
   /** Each ALTER of the column changes it. */
   readonly version?: string
+  /** Its length and its sequence. A change of these explains an ALTER that changes no value. Releases up to 0.5 have not stored it. */
+  readonly definition?: string
   /** Older rows got its default when the column was added. */
   readonly isFilled?: true
   /** For a generated column: changes with its expression, and when the task begins to read it. */
@@ -60,6 +62,8 @@ const SHAPES = `
     (SELECT coalesce(jsonb_agg(jsonb_strip_nulls(jsonb_build_object(
         'name', attname, 'number', attnum, 'type', typname, 'version', a.xmin::text,
         'form', (${FORM}),
+        'definition', concat_ws(' ', CASE WHEN typname = 'varchar' THEN atttypmod END, CASE WHEN attidentity <> '' THEN
+          (SELECT max(objid) FROM pg_depend WHERE (refclassid, refobjid, refobjsubid, deptype) = ('pg_class'::regclass, attrelid, attnum, 'i')) END),
         'isFilled', (SELECT bool_or(true) FROM pg_attribute own WHERE own.attrelid = ANY(tree) AND own.attname = a.attname AND own.atthasmissing),
         'formula', (SELECT d.oid || ' ' || $3 FROM pg_attrdef d WHERE attgenerated <> '' AND (adrelid, adnum) = (attrelid, attnum)),
         'labels', CASE WHEN t.oid >= ${FIRST_USER_OID} THEN (${LABELS}) END
@@ -166,16 +170,31 @@ export function whyStale(before: Shape, now: Shape): string | undefined {
   const numbersOf = ({ key, columns }: Shape): string =>
     String(key?.map((name) => columns.find((one) => one.name === name)?.number))
   if (before.key && numbersOf(before) !== numbersOf(now)) return [...reasons, 'has another key now'].join(AND)
-  const hasOtherValues = ({ number, type, labels }: ColumnShape): boolean => {
+  const hasOtherValues = (column: ColumnShape): boolean => {
+    const { number, type, labels } = column
     const old = before.columns.find((one) => one.number === number)
     const isWiderInteger =
       old?.type !== type && [old?.type, type].every((one) => /^int[248]$/.test(one ?? ''))
-    return (files.length > 0 && !isWiderInteger) || String(old?.labels) !== String(labels)
+    return (
+      (files.length > 0 && !isWiderInteger && !isRedefined(column, before)) ||
+      String(old?.labels) !== String(labels)
+    )
   }
   const keys = now.columns.filter(({ name }) => now.key?.includes(name) && changed.includes(name))
   if (before.key && keys.some(hasOtherValues))
     reasons.push('may have other values in its key after a migration')
   return reasons.join(AND) || undefined
+}
+
+/** Whether the table was rewritten beside a harmless change of its key. The same statement may also have changed the key's values. */
+export function hasRedefinedKey(before: Shape, now: Shape): boolean {
+  const keys = now.columns.filter(({ name }) => now.key?.includes(name))
+  return rewritten(before, now).length > 0 && keys.some((column) => isRedefined(column, before))
+}
+
+function isRedefined({ number, type, definition }: ColumnShape, before: Shape): boolean {
+  const old = before.columns.find((one) => one.number === number)
+  return old?.type === type && (old?.definition ?? definition) !== definition
 }
 
 /** Whether a column of the key was altered, which may have changed its name, type or default. */

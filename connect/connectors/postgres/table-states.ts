@@ -46,6 +46,8 @@ export type TableState = {
 
 /** Ends a request whose user has emptied the copies. Any other snapshot leaves their stale rows. */
 const EMPTIED = ' emptied'
+/** The filter of a snapshot that only brings the table's new columns into its topic. */
+export const ONE_ROW = 'true /* one row */'
 const WHOLE_TOPIC = { isWhole: true, topicId: null }
 const NOT_READING = { read: null, isRepeat: false, filter: null, after: null }
 const BLANK: TableState = {
@@ -148,6 +150,7 @@ export class TableStates {
 
   /** Starts the table's snapshot from its first row. It also covers the rows of a snapshot that is under way. */
   beginReading(table: string, kind: TableState['read'] = null, wanted: string | null = null): void {
+    if (this.get(table)?.filter === ONE_ROW) this.endReading(table)
     const { read, filter: former } = this.get(table) ?? BLANK
     const filter = read && former !== wanted ? former && wanted && `(${former}) OR (${wanted})` : wanted
     this.update(table, {

@@ -18,13 +18,14 @@ import { type Context, isIncluded, ON_DRIFT, type Settings } from './settings.ts
 import {
   changedColumns,
   hasOtherKeyFields,
+  hasRedefinedKey,
   rewritten,
   type Shape,
   shapesOf,
   whyStale,
   withFormerColumns,
 } from './shapes.ts'
-import type { TableStates } from './table-states.ts'
+import { ONE_ROW, type TableStates } from './table-states.ts'
 
 /** Longer than Postgres' deadlock_timeout, after which an autovacuum gives way. */
 const LOCK_MS = 1500
@@ -170,6 +171,9 @@ export class TableWatch {
     if (!listed || !state?.shape) return
     const [table, shape] = [fullName(listed), JSON.parse(state.shape) as Shape]
     const unknown = this.#unknownColumns(relation, lsn)
+    const newest = shape.columns.findLast(({ number }) => number > 0)
+    if (state.filter === ONE_ROW && relation.columns.some(({ name }) => name === newest?.name))
+      states.endReading(table)
     // Until the last look, more changes may have the other name.
     const passed = Math.max(lsn + 1, this.lsn)
     if (table !== fullName(relation)) {
@@ -349,8 +353,11 @@ export class TableWatch {
     // Any other publication keeps a table from becoming unlogged.
     const mayHaveBeenUnlogged =
       this.#last.publication.hasAll && columns.length === 0 && rewritten(before, now).length > 0
-    if (mayHaveBeenUnlogged && !stale && !wasStale) {
-      const text = `${table} was rewritten. After VACUUM FULL or pg_repack, nothing is wrong. Only if rows changed while it was UNLOGGED, ${this.#drift.rebuildAdvice([table])}`
+    if ((mayHaveBeenUnlogged || hasRedefinedKey(before, now)) && !stale && !wasStale) {
+      const doubt = mayHaveBeenUnlogged
+        ? 'After VACUUM FULL or pg_repack, nothing is wrong. Only if rows changed while it was UNLOGGED'
+        : 'Its key has another length or identity, which does no harm. Only if a USING clause has also changed the values of the key'
+      const text = `${table} was rewritten. ${doubt}, ${this.#drift.rebuildAdvice([table])}`
       if (settings[ON_DRIFT] === 'repair') reportLoss(table, text)
       else if (settings[ON_DRIFT] === 'warn') log.warn(text)
     }
@@ -365,6 +372,10 @@ export class TableWatch {
       this.#states.beginReading(table, null, partitions.filter)
     else if (partitions?.isAttached)
       this.#drift.lacks(table, 'has got the rows of an attached partition', lsn)
+    // Readers learn of a new column from the newest event. A change that arrives first makes this needless.
+    const hasGrown = now.columns.some(({ number }) => number > before.width)
+    if (hasGrown && settings[ON_DRIFT] === 'repair' && !this.#states.get(table)!.read)
+      this.#states.update(table, { read: 'incremental', isRepeat: true, filter: ONE_ROW, lsn })
   }
 
   get #takesSnapshots(): boolean {

@@ -133,6 +133,19 @@ export function driftCases(serverOf: () => PostgresServer): void {
       expect(await start(REPAIR, await stop(task)).take(1)).toEqual([event])
     })
 
+    test.each([
+      ['', ['c 2,6', 'r 1,5,null']],
+      ['INSERT INTO t VALUES (3, 7)', ['c 2,6', 'c 3,7,null']],
+    ])('one event brings a new nullable column into the topic: %s', async (sql, events) => {
+      const task = await after(`INSERT INTO t VALUES (2, 6); ALTER TABLE t ADD gone date; ${sql}`, REPAIR)
+      await task.take(2)
+      await db.query('INSERT INTO t VALUES (9, 9)')
+      expect((await task.until(() => task.events.includes('c 9,9,null'))).events).toEqual([
+        ...events,
+        'c 9,9,null',
+      ])
+    })
+
     test('a harmless reason does not hide another one', async () => {
       const task = await after(`TRUNCATE t; ALTER PUBLICATION ${name} DROP TABLE t`, REPAIR)
       await expect(task.take(9)).rejects.toThrow('was truncated, and was missing from the publication')
