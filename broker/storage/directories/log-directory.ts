@@ -232,6 +232,8 @@ export class LogDirectory {
   async makeDirectory(path: string, topicId: string): Promise<void> {
     try {
       if (!this.#has(RECOVERY_POINTS)) await this.#begin(RECOVERY_POINTS)
+      // The next call would create the log directory too, and so hide its loss.
+      if (!this.#files.exists(this.path)) throw new Error('its log directory is gone')
       this.#files.makeDirectory(path)
       await this.#syncNames()
       await this.#pieces.run(() => writePartitionMetadata(this.#files, path, topicId))
