@@ -59,7 +59,7 @@ describe('the upgrade notes', () => {
       'Before you upgrade to 0.11.0-dev:',
       '  - Open the port (docs/ports.md).',
       '',
-      'CHANGELOG.md also lists new features and fixes.',
+      'CHANGELOG.md also lists new features and fixes, and what application developers must know.',
     ])
   })
 

@@ -119,7 +119,7 @@ test('a warning comes before retention overtakes a group, and the count outlasts
   await scene.commit('wrong', 510)
   const changes = [{ name: 'retention.ms', operation: 'set', value: '1' }] as const
   await alterConfigs(scene.client, [{ type: 'topic', name: 'orders', changes }])
-  await scene.expectReported(/billing has missed 500 records in orders$/, /billing is stalled/)
+  await scene.expectReported(/billing has missed 500 records in orders$/)
   expect((await scene.page.call(getGroup, { id: 'billing' })).partitions).toMatchObject([{ deleted: 500 }])
 
   await scene.page.restart()

@@ -241,7 +241,7 @@ test('a topic with more partitions, and one that was created again, stop their t
   await insert(topic, 1)
   await (await copied(topic, 1)).close()
   await createPartitions(scene.cluster, [{ name: topic, count: 2 }])
-  await scene.write(topic, [{ ...change(2, {}), partition: 1 }])
+  await scene.write(topic, [{ ...change(2, { id: 2 }), partition: 1 }])
   await confirm(topic, 'has got more partitions', 1, 2)
   await deleteTopics(scene.cluster, [topic])
   await scene.topic('in', 1, WHOLE)
