@@ -40,8 +40,19 @@ export function sshTo({ ssh, address }: NamedNode): string {
 
 /** A verb for the cluster in `folder`. */
 export function verbHere(folder: string, verb: string): string {
-  const isUsual = /[/\\]\.brokerkit[/\\]local$/.test(folder)
-  return `npm run provision -- ${verb}${isUsual ? '' : ` --folder ${shellWord(folder)}`}`
+  return `npm run provision -- ${verb}${folderOption(folder)}`
+}
+
+/** Makes the advice to run recover-meta address the cluster in this folder. */
+export function withFolder(text: string, folder: string): string {
+  return text.replaceAll(
+    / recover-meta --node \d+(?: --set-aside)?$/gm,
+    (verb) => verb + folderOption(folder),
+  )
+}
+
+function folderOption(folder: string): string {
+  return /[/\\]\.brokerkit[/\\]local$/.test(folder) ? '' : ` --folder ${shellWord(folder)}`
 }
 
 /** What is only a matter of time or of taste on a developer's machine is a notice. */

@@ -599,6 +599,7 @@ init_node_20();
 
 // streams/operators/captured-rows.ts
 init_node_20();
+var import_node_util3 = __toESM(require_node_util(), 1);
 
 // common/change-headers.ts
 init_node_20();
@@ -1027,7 +1028,7 @@ function columnTypeCheck(topic) {
           );
       }
     }
-    const isNew = `, which is undefined in earlier rows. If no function uses it, nothing is wrong. Otherwise ${store ? `call POST /connectors/NAME/snapshot?table=${table} on a Connect worker, which updates the stored rows` : "let the functions accept undefined, as with == null"}.`;
+    const isNew = `, which is undefined in earlier rows. If no function uses it, nothing is wrong. Otherwise let the functions take undefined for the value that those rows have in the database, as with == null or ??.${store ? ` Or call POST /connectors/NAME/snapshot?table=${table} on a Connect worker. That updates the stored rows, but a stream of this topic without a store then counts each row twice.` : ""}`;
     const rows = store && context.rows(store.name);
     let sampled = 0;
     for (const { value } of rows?.range("") ?? []) {
@@ -1053,23 +1054,36 @@ function columnTypeCheck(topic) {
 
 // streams/operators/captured-rows.ts
 var has = ({ headers }, name) => headers.some(({ key }) => key === name);
-function withAllColumns(newest, next) {
+function withAllColumns(newest, next, isStream) {
   return (context) => {
     const forward = next(context);
+    const filled = /* @__PURE__ */ new Map();
     return (record) => {
       if (has(record, SUPERSEDED)) return;
       const [row, { topic, partition, offset }] = [record.value, context.place()];
       const { last = [], absent = {} } = newest.get(topic) ?? {};
-      if (row && !last.some((one) => one.partition === partition && one.offset < offset)) {
-        for (const column in absent)
-          if (!Object.hasOwn(row, column) && absent[column] !== void 0) {
-            if (absent[column] === null || Object.keys(row).every((name) => name in absent))
-              row[column] = structuredClone(absent[column]);
-          }
+      const isEarlier = !last.some((one) => one.partition === partition && one.offset < offset);
+      const isLeftOut = isStream && has(record, REPEATED);
+      for (const column in row && (isEarlier || isLeftOut) ? absent : {}) {
+        const value = absent[column];
+        if (Object.hasOwn(row, column)) {
+          if (!isLeftOut || !filled.get(`${topic} ${column}`) || (0, import_node_util3.isDeepStrictEqual)(row[column], value))
+            continue;
+          filled.set(`${topic} ${column}`, false);
+          context.warn(
+            `has read column ${column} as ${shown(value)} in the older events of topic ${topic}, but the table has other values, as after a rename or a changed default. Results that use this column may be wrong. table() gets the true values.`
+          );
+        } else if (isEarlier && fits(value, row, absent)) {
+          row[column] = structuredClone(value);
+          if (isStream && !filled.has(`${topic} ${column}`)) filled.set(`${topic} ${column}`, true);
+        }
       }
       forward(record);
     };
   };
+}
+function fits(value, row, absent) {
+  return value === null || value !== void 0 && Object.keys(row).every((name) => name in absent);
 }
 function withoutRepeats(topics, keys) {
   const checks = topics.map(columnTypeCheck);
@@ -1653,7 +1667,7 @@ function streamOf({ flow }, name) {
 
 // streams/operators/user-functions.ts
 init_node_20();
-var import_node_util3 = __toESM(require_node_util(), 1);
+var import_node_util4 = __toESM(require_node_util(), 1);
 var USE_MAP_ASYNC = "This step cannot wait. Do the waiting in mapAsync().";
 function checkFunction(method, given) {
   if (typeof given !== "function")
@@ -1661,13 +1675,13 @@ function checkFunction(method, given) {
   return given;
 }
 function checkSynchronous(method, given) {
-  if (import_node_util3.types.isAsyncFunction(given)) throw new TypeError(`${method}() got an async function. ${USE_MAP_ASYNC}`);
+  if (import_node_util4.types.isAsyncFunction(given)) throw new TypeError(`${method}() got an async function. ${USE_MAP_ASYNC}`);
   return checkFunction(method, given);
 }
 function refusePromise(method, result) {
   if (typeof result !== "object" || result === null || !("then" in result) || typeof result.then !== "function")
     return result;
-  if (import_node_util3.types.isPromise(result)) result.catch(() => {
+  if (import_node_util4.types.isPromise(result)) result.catch(() => {
   });
   throw new StreamsError(`The function of ${method}() gave a promise. ${USE_MAP_ASYNC}`);
 }
@@ -2066,7 +2080,7 @@ init_node_20();
 
 // streams/operators/processor.ts
 init_node_20();
-var import_node_util4 = __toESM(require_node_util(), 1);
+var import_node_util5 = __toESM(require_node_util(), 1);
 
 // streams/stores/due-rows.ts
 init_node_20();
@@ -2287,7 +2301,7 @@ var ProcessorStep = class {
           throw new RangeError(
             `The timer of ${shown(key)} would fire without end. Set it to a time after ${plan.timeOf(firing)}.`
           );
-        if (this.#method === "processValues" && !(0, import_node_util4.isDeepStrictEqual)(key, this.#inHand?.key))
+        if (this.#method === "processValues" && !(0, import_node_util5.isDeepStrictEqual)(key, this.#inHand?.key))
           throw new StreamsError(
             "processValues() can set a timer only for the key in hand. Use process() for other keys."
           );
@@ -4083,7 +4097,7 @@ var StreamsBuilder = class {
     });
     if (!events) return flow;
     const keys = table || !settings.store ? [] : [keyValueLayout({ name: settings.store, isNamed: true, key: capturedKey, value: capturedRow })];
-    const operator = withAllColumns(newest, table ? passOn : withoutRepeats(topics, keys[0]));
+    const operator = withAllColumns(newest, table ? passOn : withoutRepeats(topics, keys[0]), !table);
     const rows = {
       // The step takes no number, because the numbers of later steps are in the names of their topics.
       ...step(withTraits(flow, { operation: "CAPTURED" }), `${flow.node.plan.name}-rows`, operator, keys),
@@ -4701,7 +4715,7 @@ init_node_20();
 
 // streams/tasks/input.ts
 init_node_20();
-var import_node_util5 = __toESM(require_node_util(), 1);
+var import_node_util6 = __toESM(require_node_util(), 1);
 var MAX_WAITING_RECORDS = 1e3;
 var Input = class {
   topic;
@@ -4810,7 +4824,7 @@ function decoded(source, input, onFailure, partition) {
     if (source.timestamp !== void 0)
       record.timestamp = value === null ? Math.max(0, partition?.timeMs ?? input.timestamp) : source.timestamp(record);
     if (!Number.isSafeInteger(record.timestamp) || record.timestamp < 0)
-      throw new RangeError(`${(0, import_node_util5.inspect)(record.timestamp)} is no whole number of milliseconds since the epoch.`);
+      throw new RangeError(`${(0, import_node_util6.inspect)(record.timestamp)} is no whole number of milliseconds since the epoch.`);
     if (partition !== void 0 && record.timestamp > partition.timeMs)
       partition.checkTime?.(record.timestamp, input);
     return record;
@@ -5536,10 +5550,11 @@ var StoreHistory = class {
       return `Store ${store.plan.name} has missed records of topic ${missed.topic}, because a topology without this store has read them.`;
     if (entries.every(({ topic, steps }) => steps.length === 0 || steps[0] === stepsOf(store, topic)))
       return void 0;
+    const harm = store.wholeTopics.length === 0 ? "" : " It is computed from a table, so it can differ from that table until a reset.";
     if (!entries.some(({ topic, steps }) => store.topics.includes(topic) && steps.includes(store.fingerprint)))
-      return `Store ${store.plan.name} was filled by other steps than it has before it now, so it would mix old and new results.`;
+      return `Store ${store.plan.name} was filled by other steps than it has before it now, so it would mix old and new results.${harm}`;
     this.#settings.warn(
-      `Store ${store.plan.name} was also filled by another version of the topology, as in a rollback. It continues with the results of both.`
+      `Store ${store.plan.name} was also filled by another version of the topology, as in a rollback. It continues with the results of both.${harm}`
     );
     return void 0;
   }
@@ -8103,9 +8118,9 @@ var RunningTask = class {
       ];
       const history = this.#historyMarks.get(input.topic)?.(offset, input.hasProcessed) ?? [];
       const full = this.task.metadataOf(input, [...needed, ...history]);
-      const fits = full.length <= MAX_METADATA_CHARS;
-      if (!fits) this.#history?.reportNoRoom(input.topic);
-      const metadata = fits ? full : this.task.metadataOf(input, needed);
+      const fits2 = full.length <= MAX_METADATA_CHARS;
+      if (!fits2) this.#history?.reportNoRoom(input.topic);
+      const metadata = fits2 ? full : this.task.metadataOf(input, needed);
       return { topic: input.topic, partition: input.partition, offset, metadata };
     });
   }
@@ -9409,7 +9424,7 @@ function lockOf(file) {
 
 // streams/tasks/bad-records.ts
 init_node_20();
-var import_node_util6 = __toESM(require_node_util(), 1);
+var import_node_util7 = __toESM(require_node_util(), 1);
 
 // client/dead-letter.ts
 init_node_20();
@@ -9447,7 +9462,7 @@ var BadRecords = class {
   constructor(onError, warn, lateTopic) {
     if (onError !== "stop" && onError !== "skip" && !(typeof onError?.deadLetter === "string" && onError.deadLetter))
       throw new RangeError(
-        `onError is ${(0, import_node_util6.inspect)(onError)}. It must be 'stop', 'skip' or { deadLetter: 'TOPIC' }.`
+        `onError is ${(0, import_node_util7.inspect)(onError)}. It must be 'stop', 'skip' or { deadLetter: 'TOPIC' }.`
       );
     this.#onError = onError;
     this.warn = warn;

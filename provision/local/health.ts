@@ -58,7 +58,13 @@ export async function waitUntilInSync(
     const behind = new Set([...(state?.offline ?? []), ...(state?.underReplicated ?? [])]).size
     if (state?.partitions === 0) return result('none yet')
     if (state !== undefined && behind === 0) return result(`${state.partitions} partitions, all in sync`)
-    if (performance.now() > deadline) return result(`${behind} partitions are still catching up`)
+    const offline = state?.offline.length ?? 0
+    if (performance.now() > deadline)
+      return result(
+        offline > 0
+          ? `${offline} partitions are OFFLINE; doctor names them`
+          : `${behind} partitions are still catching up`,
+      )
     await sleep(SYNC_POLL_MS, undefined, { signal: cancel })
   }
 }

@@ -115,7 +115,7 @@ export class StreamsBuilder {
       table || !settings.store
         ? []
         : [keyValueLayout({ name: settings.store, isNamed: true, key: capturedKey, value: capturedRow })]
-    const operator = withAllColumns(newest, table ? passOn : withoutRepeats(topics, keys[0]))
+    const operator = withAllColumns(newest, table ? passOn : withoutRepeats(topics, keys[0]), !table)
     // The converter's bytes have chosen the partitions. They include the key's schema, so no other step could find a key there.
     const rows = {
       // The step takes no number, because the numbers of later steps are in the names of their topics.

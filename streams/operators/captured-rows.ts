@@ -1,7 +1,10 @@
 /** The first step behind a captured topic. It keeps a migration from changing results. */
+import { isDeepStrictEqual } from 'node:util'
+
 import { REPEATED, SUPERSEDED } from '../../common/change-headers.ts'
 import { type Fields, snapshotRows } from '../change-events.ts'
 import type { Place } from '../errors.ts'
+import { shown } from '../serdes.ts'
 import type { Layout } from '../stores/layouts.ts'
 import { hashOf } from '../topology/lineage.ts'
 import type { NodeContext, StreamRecord } from '../topology/plan.ts'
@@ -13,24 +16,41 @@ export type Newest = Map<string, { readonly last: readonly Place[]; readonly abs
 
 const has = ({ headers }: StreamRecord, name: string): boolean => headers.some(({ key }) => key === name)
 
-/** Gives older rows the columns that were added later. */
-export function withAllColumns(newest: Newest, next: Operator): Operator {
+/** Gives older rows the columns that were added later. The schema may not tell their true values, which only a table gets from a repeat. */
+export function withAllColumns(newest: Newest, next: Operator, isStream: boolean): Operator {
   return (context) => {
     const forward = next(context)
+    /** By topic and column: whether the value that older rows got is still uncontradicted. */
+    const filled = new Map<string, boolean>()
     return (record) => {
       if (has(record, SUPERSEDED)) return
       const [row, { topic, partition, offset }] = [record.value as Fields | null, context.place()!]
       const { last = [], absent = {} } = newest.get(topic) ?? {}
       // A later row lacks a column only because it was dropped.
-      if (row && !last.some((one) => one.partition === partition && one.offset < offset))
-        for (const column in absent)
-          if (!Object.hasOwn(row, column) && absent[column] !== undefined)
-            // After a rename, the row has its value under the former name, and the default would be wrong.
-            if (absent[column] === null || Object.keys(row).every((name) => name in absent))
-              row[column] = structuredClone(absent[column])
+      const isEarlier = !last.some((one) => one.partition === partition && one.offset < offset)
+      const isLeftOut = isStream && has(record, REPEATED)
+      for (const column in row && (isEarlier || isLeftOut) ? absent : {}) {
+        const value = absent[column]
+        if (Object.hasOwn(row!, column)) {
+          if (!isLeftOut || !filled.get(`${topic} ${column}`) || isDeepStrictEqual(row![column], value))
+            continue
+          filled.set(`${topic} ${column}`, false)
+          context.warn(
+            `has read column ${column} as ${shown(value)} in the older events of topic ${topic}, but the table has other values, as after a rename or a changed default. Results that use this column may be wrong. table() gets the true values.`,
+          )
+        } else if (isEarlier && fits(value, row!, absent)) {
+          row![column] = structuredClone(value)
+          if (isStream && !filled.has(`${topic} ${column}`)) filled.set(`${topic} ${column}`, true)
+        }
+      }
       forward(record)
     }
   }
+}
+
+/** After a rename, the row has its value under the former name, and a default would be wrong. */
+function fits(value: unknown, row: Fields, absent: Fields): boolean {
+  return value === null || (value !== undefined && Object.keys(row).every((name) => name in absent))
 }
 
 /** Leaves out the rows of a snapshot that the stream has had. Compaction may have left only the repeat, which must then pass. */

@@ -137,12 +137,16 @@ export class StoreHistory {
       return `Store ${store.plan.name} has missed records of topic ${missed.topic}, because a topology without this store has read them.`
     if (entries.every(({ topic, steps }) => steps.length === 0 || steps[0] === stepsOf(store, topic)))
       return undefined
+    const harm =
+      store.wholeTopics.length === 0
+        ? ''
+        : ' It is computed from a table, so it can differ from that table until a reset.'
     if (
       !entries.some(({ topic, steps }) => store.topics.includes(topic) && steps.includes(store.fingerprint))
     )
-      return `Store ${store.plan.name} was filled by other steps than it has before it now, so it would mix old and new results.`
+      return `Store ${store.plan.name} was filled by other steps than it has before it now, so it would mix old and new results.${harm}`
     this.#settings.warn(
-      `Store ${store.plan.name} was also filled by another version of the topology, as in a rollback. It continues with the results of both.`,
+      `Store ${store.plan.name} was also filled by another version of the topology, as in a rollback. It continues with the results of both.${harm}`,
     )
     return undefined
   }

@@ -224,6 +224,6 @@ function nodeMismatch(check: MetaCheck, directory: string, nodeId: number): Meta
   return new MetaPropertiesError(
     `${metaPropertiesPath(directory)} belongs to node ${nodeId}, but this broker is configured as node.id=${check.nodeId}. ` +
       'Likely wrong: node.id in server.properties, or log.dirs, which points at the directory of another node; ' +
-      `records stay with the node that replicated them. Set node.id=${nodeId}, or compare with the quorum: npm run provision -- recover-meta --node ${check.onNode ?? check.nodeId}`,
+      `records stay with the node that replicated them. To find out which: npm run provision -- recover-meta --node ${check.onNode ?? check.nodeId}`,
   )
 }

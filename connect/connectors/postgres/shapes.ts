@@ -17,8 +17,8 @@ export interface ColumnShape {
   readonly form?: string
   /** Each ALTER of the column changes it. */
   readonly version?: string
-  /** Its length and its sequence. A change of these explains an ALTER that changes no value. Releases up to 0.5 have not stored it. */
-  readonly definition?: string
+  /** The sequence of an identity column. A change of it explains an ALTER that changes no value. Releases up to 0.5 have not stored it. */
+  readonly identity?: string
   /** Older rows got its default when the column was added. */
   readonly isFilled?: true
   /** For a generated column: changes with its expression, and when the task begins to read it. */
@@ -36,10 +36,13 @@ export interface Shape {
   readonly columns: readonly ColumnShape[]
   /** By the oid of the table, or of each partition. A rewrite makes a new file. */
   readonly files: Readonly<Record<string, string>>
+  /** By the same oids. Releases up to 0.5 have not stored them. */
+  readonly names?: Readonly<Record<string, string>> | null
   /** By the oid of each partition: the transaction that attached it. */
   readonly links: Readonly<Record<string, string>> | null
 }
 
+const MAX_NAMED = 5
 const FIRST_USER_OID = 16_384
 const LABELS = `
   WITH RECURSIVE within(id) AS (
@@ -58,11 +61,12 @@ const SHAPES = `
     (SELECT r.oid FROM pg_publication_rel r WHERE prpubid = $2
       AND prrelid = ANY(c.oid || ARRAY(SELECT relid::oid FROM pg_partition_ancestors(c.oid))) ORDER BY prrelid <> c.oid, r.oid LIMIT 1) AS membership,
     (SELECT coalesce(jsonb_object_agg(part.oid, part.relfilenode), '{}') FROM pg_class part WHERE part.relkind = 'r' AND part.oid = ANY(tree)) AS files,
+    (SELECT jsonb_object_agg(part.oid, part.relname) FROM pg_class part WHERE part.oid = ANY(tree) AND part.oid <> c.oid) AS names,
     (SELECT jsonb_object_agg(inhrelid, xmin::text) FROM pg_inherits WHERE inhrelid = ANY(tree) AND inhrelid <> c.oid) AS links,
     (SELECT coalesce(jsonb_agg(jsonb_strip_nulls(jsonb_build_object(
         'name', attname, 'number', attnum, 'type', typname, 'version', a.xmin::text,
         'form', (${FORM}),
-        'definition', concat_ws(' ', CASE WHEN typname = 'varchar' THEN atttypmod END, CASE WHEN attidentity <> '' THEN
+        'identity', concat(CASE WHEN attidentity <> '' THEN
           (SELECT max(objid) FROM pg_depend WHERE (refclassid, refobjid, refobjsubid, deptype) = ('pg_class'::regclass, attrelid, attnum, 'i')) END),
         'isFilled', (SELECT bool_or(true) FROM pg_attribute own WHERE own.attrelid = ANY(tree) AND own.attname = a.attname AND own.atthasmissing),
         'formula', (SELECT d.oid || ' ' || $3 FROM pg_attrdef d WHERE attgenerated <> '' AND (adrelid, adnum) = (attrelid, attnum)),
@@ -156,7 +160,8 @@ export function whyStale(before: Shape, now: Shape): string | undefined {
     reasons.push(
       'was missing from the publication for a while, got another filter there, or went through pg_upgrade',
     )
-  if (Object.keys(before.files).some((oid) => !now.files[oid])) reasons.push('has lost a partition')
+  const lost = Object.keys(before.files).flatMap((oid) => (now.files[oid] ? [] : oid))
+  if (lost.length > 0) reasons.push(`has lost a partition (${namesOf(lost, before)})`)
   else if (Object.entries(before.links ?? {}).some(([oid, link]) => now.links?.[oid] !== link))
     reasons.push('has a partition that was detached for a while')
   const [files, changed] = [rewritten(before, now), changedColumns(before, now)]
@@ -166,7 +171,9 @@ export function whyStale(before: Shape, now: Shape): string | undefined {
     files.length > 0 &&
     (changed.length === 0 || files.length < Object.keys(before.files).length)
   )
-    reasons.push('has a partition that was truncated, or rewritten as by VACUUM FULL or pg_repack')
+    reasons.push(
+      `has a partition that was truncated, or rewritten as by VACUUM FULL or pg_repack (${namesOf(files, before)})`,
+    )
   const numbersOf = ({ key, columns }: Shape): string =>
     String(key?.map((name) => columns.find((one) => one.name === name)?.number))
   if (before.key && numbersOf(before) !== numbersOf(now)) return [...reasons, 'has another key now'].join(AND)
@@ -186,15 +193,21 @@ export function whyStale(before: Shape, now: Shape): string | undefined {
   return reasons.join(AND) || undefined
 }
 
-/** Whether the table was rewritten beside a harmless change of its key. The same statement may also have changed the key's values. */
+/** A user who confirms the loss of one partition must see that of another. */
+function namesOf(oids: readonly string[], { names }: Shape): string {
+  const shown = oids.slice(0, MAX_NAMED).map((oid) => names?.[oid] ?? `oid ${oid}`)
+  return shown.join(', ') + (oids.length > MAX_NAMED ? ` and ${oids.length - MAX_NAMED} more` : '')
+}
+
+/** Whether the table was rewritten beside a new identity of its key. Another statement may also have changed the key's values. */
 export function hasRedefinedKey(before: Shape, now: Shape): boolean {
   const keys = now.columns.filter(({ name }) => now.key?.includes(name))
   return rewritten(before, now).length > 0 && keys.some((column) => isRedefined(column, before))
 }
 
-function isRedefined({ number, type, definition }: ColumnShape, before: Shape): boolean {
+function isRedefined({ number, type, identity }: ColumnShape, before: Shape): boolean {
   const old = before.columns.find((one) => one.number === number)
-  return old?.type === type && (old?.definition ?? definition) !== definition
+  return old?.type === type && (old?.identity ?? identity) !== identity
 }
 
 /** Whether a column of the key was altered, which may have changed its name, type or default. */

@@ -356,7 +356,7 @@ export class TableWatch {
     if ((mayHaveBeenUnlogged || hasRedefinedKey(before, now)) && !stale && !wasStale) {
       const doubt = mayHaveBeenUnlogged
         ? 'After VACUUM FULL or pg_repack, nothing is wrong. Only if rows changed while it was UNLOGGED'
-        : 'Its key has another length or identity, which does no harm. Only if a USING clause has also changed the values of the key'
+        : 'Its key has a new identity, which does no harm. Only if a USING clause has also changed the values of the key'
       const text = `${table} was rewritten. ${doubt}, ${this.#drift.rebuildAdvice([table])}`
       if (settings[ON_DRIFT] === 'repair') reportLoss(table, text)
       else if (settings[ON_DRIFT] === 'warn') log.warn(text)

@@ -211,7 +211,7 @@ describe('a run that cannot succeed', () => {
     const file = path.join(folder, 'broker2/logs/meta.properties')
     const spoilt = readFileSync(file, 'utf8').replace(/cluster\.id=.*/, 'cluster.id=AAAAAAAAAAAAAAAAAAAAAA')
     writeFileSync(file, spoilt)
-    expect((await run()).stderr).toMatch(/broker 2 did not start:.*recover-meta --node 2/s)
+    expect((await run()).stderr).toMatch(/broker 2 did not start:.*recover-meta --node 2 --folder /s)
     const recovered = await run('recover-meta', '--node', '2', '--json')
     expect(recovered.stderr).toBe('')
     const { backups } = JSON.parse(recovered.stdout) as { backups: string[] }

@@ -354,3 +354,31 @@ describe('a stream of rows that a migration reads again', () => {
     expect(scene.warnings).toEqual([expect.stringContaining('may count them twice')])
   })
 })
+
+test.each([
+  [null, 0],
+  ['renamed', 1],
+])('a stream that has filled in null, and meets %j in a repeat, warns %d times', async (note, count) => {
+  const topic = await scene.topic('in', 1, WHOLE)
+  const schema = {
+    type: 'struct',
+    fields: [{ field: 'after', type: 'struct', fields: [{ field: 'note', type: 'string', optional: true }] }],
+  }
+  const event = (id: number, op: string) => ({
+    ...change(id, {}),
+    value: JSON.stringify({ schema, payload: { op, after: { id, note } } }),
+  })
+  await insert(topic, 1)
+  await scene.write(topic, [{ ...event(1, 'r'), headers: { '__brokerkit.repeated': 'true' } }, event(2, 'c')])
+  const rows: unknown[] = []
+  await scene.start(
+    {},
+    built((b) => b.stream(topic, captured()).peek((row) => void rows.push(row))),
+  )
+  await waitUntil(() => rows.length >= 2, 'the stream is at the end')
+  expect(rows).toEqual([
+    { id: 1, note: null },
+    { id: 2, note },
+  ])
+  expect(scene.warnings.filter((one) => one.includes('has read column note as null'))).toHaveLength(count)
+})
