@@ -131,7 +131,7 @@ await describeWith(hostsWithEtcd, 'connectors on three hosts', (needed) => {
     )
   })
 
-  test('snapshot and dismiss reach the workers', async () => {
+  test('snapshot, confirm and dismiss reach the workers', async () => {
     expect(await used.trial.commandLine('connector', 'dismiss', 'counter')).toMatchObject({ exitCode: 0 })
     const { stderr } = await used.trial.commandLine(
       'connector',
@@ -142,6 +142,8 @@ await describeWith(hostsWithEtcd, 'connectors on three hosts', (needed) => {
       '--emptied',
     )
     expect(stderr).toMatch(/table=a.b&emptied=true.*takes no snapshots/)
+    const confirmed = await used.trial.commandLine('connector', 'confirm', 'counter', '--table', 'a.b')
+    expect(confirmed.stderr).toMatch(/confirm\?table=a.b.*takes no snapshots/)
   })
 
   test('when its node dies, the source goes on elsewhere', async () => {
