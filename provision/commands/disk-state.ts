@@ -9,6 +9,8 @@ const PATIENCE_SECONDS = 10
 export interface DiskState {
   /** Why the broker cannot use the folder. Undefined if it can. */
   readonly flaw: 'not mounted' | 'read-only' | 'not readable' | undefined
+  /** The mount's options show that the kernel has stopped its writes after an error. */
+  readonly hasError?: true
   /** The size of the device. Undefined if it does not exist. */
   readonly deviceBytes: number | undefined
   /** These four are 0 if the file system does not tell them. */
@@ -51,8 +53,10 @@ export function parseDisk(stdout: string): DiskState {
     .split(' ')
     .flatMap((name) => /^(?:broker\.\d+\/)?([^/]+-\d+)(?:\.[0-9a-f]{32}-future)?$/.exec(name)?.[1] ?? [])
     .filter((name) => !isCanaryFolder(name))
+  const options = values.get('options')?.split(',')
   return {
-    flaw: flawOf(values.get('options')?.split(','), values.has('readable')),
+    flaw: flawOf(options, values.has('readable')),
+    ...(options?.some((one) => one !== 'ro' && STOPPED_WRITING.includes(one)) && { hasError: true }),
     deviceBytes: values.has('deviceBytes') ? Number(values.get('deviceBytes')) : undefined,
     usedBytes,
     freeBytes,

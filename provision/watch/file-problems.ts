@@ -9,18 +9,23 @@ export function fileProblems(node: SeenNode): Problem[] {
   const { id, ssh, host } = node
   const { unreadable = [], missing = [], readOnly = [] } = host.access ?? {}
   const text = `the user kafka cannot read ${unreadable.join(', ')} on node ${id}`
+  // data-disks.ts tells how to go on without one of several disks.
+  const hasFailed = (mount: string) =>
+    host.disks?.some(({ folder, hasError }) => folder === mount && hasError)
   return [
     ...(unreadable.length === 0 ? [] : [{ kind: 'file-unreadable', node, text } as const]),
     ...(missing.length === 0
       ? []
       : [{ kind: 'certificate-missing', node, text: `node ${id} has lost ${missing.join(', ')}` } as const]),
-    ...readOnly.map((mount): Problem => ({
-      kind: 'disk-read-only',
-      node,
-      about: mount,
-      text: `${mount} on node ${id} is mounted read-only`,
-      ...run(`${ssh} -- ${quote(remounting(mount))} && npm run provision -- start --node ${id}`),
-    })),
+    ...readOnly
+      .filter((mount) => !hasFailed(mount))
+      .map((mount): Problem => ({
+        kind: 'disk-read-only',
+        node,
+        about: mount,
+        text: `${mount} on node ${id} is mounted read-only`,
+        ...run(`${ssh} -- ${quote(remounting(mount))} && npm run provision -- start --node ${id}`),
+      })),
   ]
 }
 
