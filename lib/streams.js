@@ -5635,7 +5635,7 @@ var Topics = class {
     const inputs = this.sources.filter((topic) => !this.repartitions.includes(topic));
     return `A reset deletes the state, and computes it again from the records that the inputs still have. For that, stop all processes and type: kafka-streams-application-reset --bootstrap-server ${cluster.bootstrap[0]} --application-id ${applicationId} --input-topics ${inputs.join()}`;
   }
-  /** An offset that a tool has set has no marks. So the checks of a captured table begin anew there, in each release. */
+  /** kafka-consumer-groups clears the offset's metadata. Every release then restarts its checks of a captured table at that offset. */
   confirmAdvice(condition, partitions, to = "--shift-by 0") {
     return `If ${condition}, keep the state: stop all processes, and type: ${this.#offsetsCommand([partitions], to)}
 `;

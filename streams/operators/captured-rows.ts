@@ -11,7 +11,7 @@ import type { NodeContext, StreamRecord } from '../topology/plan.ts'
 import { columnTypeCheck } from './column-types.ts'
 import type { Operator } from './flow.ts'
 
-/** By topic: the last records at the application's start, and the values of their columns in rows from before those columns. */
+/** For each topic: its last records at startup, and the value to use for each column that an older row lacks. */
 export type Newest = Map<string, { readonly last: readonly Place[]; readonly absent: Fields }>
 
 const has = ({ headers }: StreamRecord, name: string): boolean => headers.some(({ key }) => key === name)
@@ -20,7 +20,7 @@ const has = ({ headers }: StreamRecord, name: string): boolean => headers.some((
 export function withAllColumns(newest: Newest, next: Operator, isStream: boolean): Operator {
   return (context) => {
     const forward = next(context)
-    /** By topic and column: whether the value that older rows got is still uncontradicted. */
+    /** The columns that were filled in, by topic and column. An entry becomes false after its warning. */
     const filled = new Map<string, boolean>()
     return (record) => {
       if (has(record, SUPERSEDED)) return

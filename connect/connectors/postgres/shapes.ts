@@ -36,7 +36,7 @@ export interface Shape {
   readonly columns: readonly ColumnShape[]
   /** By the oid of the table, or of each partition. A rewrite makes a new file. */
   readonly files: Readonly<Record<string, string>>
-  /** By the same oids. Releases up to 0.5 have not stored them. */
+  /** The partitions' names, by oid. Releases up to 0.5 have not stored them. */
   readonly names?: Readonly<Record<string, string>> | null
   /** By the oid of each partition: the transaction that attached it. */
   readonly links: Readonly<Record<string, string>> | null

@@ -19,7 +19,7 @@ export declare class Topics {
     keepsState: boolean;
     constructor(cluster: Cluster, topology: Topology, settings: Settings);
     get resetAdvice(): string;
-    /** An offset that a tool has set has no marks. So the checks of a captured table begin anew there, in each release. */
+    /** kafka-consumer-groups clears the offset's metadata. Every release then restarts its checks of a captured table at that offset. */
     confirmAdvice(condition: string, partitions: string, to?: string): string;
     idOf(topic: string): string;
     countOf(topic: string): number;
