@@ -3923,28 +3923,43 @@ init_node_20();
 init_node_20();
 var import_promises7 = __toESM(require_promises(), 1);
 var import_node_util3 = __toESM(require_node_util(), 1);
-var import_node_zlib = __toESM(require_node_zlib(), 1);
+var import_node_zlib2 = __toESM(require_node_zlib(), 1);
 
 // common/protocol/compression/gzip-member.ts
 init_node_20();
+var import_node_zlib = __toESM(require_node_zlib(), 1);
+init_errors();
 var MAGIC = 2067208;
-var HEADER_BYTES = 10;
+var PLAIN_HEADER = Buffer.from([31, 139, 8, 0, 0, 0, 0, 0, 0, 255]);
 var TRAILER_BYTES = 8;
 var HEADER_CHECKSUM = 2;
 var EXTRA = 4;
 var NAME = 8;
 var COMMENT = 16;
-function deflatedPart(bytes) {
-  const flags = bytes[3] ?? 0;
-  let position = HEADER_BYTES;
-  if ((flags & EXTRA) !== 0) position += 2 + bytes.readUInt16LE(position);
-  for (const text of [NAME, COMMENT]) if ((flags & text) !== 0) position = bytes.indexOf(0, position) + 1;
-  return bytes.subarray((flags & HEADER_CHECKSUM) === 0 ? position : position + 2);
+var MAX_MEMBERS = 16;
+function* plainMembers(bytes) {
+  const members = [];
+  for (let rest = afterHeader(bytes); rest !== void 0; ) {
+    if (members.length === MAX_MEMBERS)
+      throw new KafkaError("MESSAGE_TOO_LARGE", `the irregular gzip data has more than ${MAX_MEMBERS} members`);
+    const end = (yield rest) + TRAILER_BYTES;
+    members.push(rest.subarray(0, end));
+    rest = afterHeader(rest.subarray(end));
+  }
+  return members.length === 0 ? bytes : Buffer.concat(members.flatMap((member) => [PLAIN_HEADER, member]));
 }
-function withoutJunk(bytes, deflatedBytes, error) {
-  const rest = deflatedPart(bytes).subarray(deflatedBytes + TRAILER_BYTES);
-  if (rest.length === 0 || rest.length >= HEADER_BYTES && rest.readUIntBE(0, 3) === MAGIC) throw error;
-  return bytes.subarray(0, -rest.length);
+function afterHeader(bytes) {
+  let end = PLAIN_HEADER.length;
+  if (bytes.length < end || bytes.readUIntBE(0, 3) !== MAGIC) return void 0;
+  const has = (flag) => (bytes[3] & flag) !== 0;
+  const uint16 = () => (bytes[end] ?? 0) + 256 * (bytes[end + 1] ?? 0);
+  if (has(EXTRA)) end += 2 + uint16();
+  for (const text of [NAME, COMMENT]) if (has(text)) end = bytes.indexOf(0, end) + 1 || bytes.length + 1;
+  if (has(HEADER_CHECKSUM)) {
+    if (import_node_zlib.default.crc32 !== void 0 && import_node_zlib.default.crc32(bytes.subarray(0, end)) % 65536 !== uint16()) return void 0;
+    end += 2;
+  }
+  return end > bytes.length ? void 0 : bytes.subarray(end);
 }
 
 // common/protocol/compression/lz4-frame.ts
@@ -4521,12 +4536,34 @@ function corrupt2(what) {
   return new KafkaError("CORRUPT_MESSAGE", `the Snappy data ${what}`);
 }
 
+// common/protocol/compression/zstd-frame.ts
+init_node_20();
+var MAGIC_BYTES = 4;
+var SKIPPABLE_MAGIC = 25481893;
+var BLOCK_HEADER_BYTES = 3;
+var REPEATED_BYTE = 1;
+function hasWholeFrame(bytes) {
+  if (bytes.length < 2 * MAGIC_BYTES) return false;
+  if (bytes.readUInt32LE(0) >>> 4 === SKIPPABLE_MAGIC) return 8 + bytes.readUInt32LE(4) <= bytes.length;
+  const flags = bytes[MAGIC_BYTES];
+  const isSingleSegment = (flags & 32) !== 0;
+  const sizeBytes = [isSingleSegment ? 1 : 0, 2, 4, 8][flags >> 6];
+  let end = MAGIC_BYTES + (isSingleSegment ? 1 : 2) + [0, 1, 2, 4][flags & 3] + sizeBytes;
+  while (end + BLOCK_HEADER_BYTES <= bytes.length) {
+    const header = bytes.readUIntLE(end, BLOCK_HEADER_BYTES);
+    end += BLOCK_HEADER_BYTES + ((header >> 1 & 3) === REPEATED_BYTE ? 1 : header >> 3);
+    const checksumBytes = flags & 4;
+    if ((header & 1) === 1) return end + checksumBytes <= bytes.length;
+  }
+  return false;
+}
+
 // common/protocol/compression.ts
 init_errors();
 init_steps();
 var CODECS = ["none", "gzip", "snappy", "lz4", "zstd"];
 var COMPRESSION_LEVELS = {
-  gzip: { min: 1, max: 9, default: import_node_zlib.default.constants.Z_DEFAULT_COMPRESSION },
+  gzip: { min: 1, max: 9, default: import_node_zlib2.default.constants.Z_DEFAULT_COMPRESSION },
   lz4: { min: 1, max: 17, default: 9 },
   zstd: { min: -131072, max: 22, default: 3 }
 };
@@ -4535,13 +4572,10 @@ var LARGE_CHUNK_BYTES = 1024 * 1024;
 var COPIED_AT_ONCE_BYTES = 4 * 1024 * 1024;
 var gzipOptions = (level = COMPRESSION_LEVELS.gzip.default) => ({ level });
 var zstdOptions = (level = COMPRESSION_LEVELS.zstd.default) => ({
-  params: { [import_node_zlib.default.constants.ZSTD_c_compressionLevel]: level }
+  params: { [import_node_zlib2.default.constants.ZSTD_c_compressionLevel]: level }
 });
-var zstdReadOptions = {
-  chunkSize: CHUNK_BYTES2,
-  finishFlush: import_node_zlib.default.constants.ZSTD_e_end
-};
-var gzip = (0, import_node_util3.promisify)(import_node_zlib.default.gzip);
+var zstdEnding = (bytes) => hasWholeFrame(bytes) ? import_node_zlib2.default.constants.ZSTD_e_flush : import_node_zlib2.default.constants.ZSTD_e_end;
+var gzip = (0, import_node_util3.promisify)(import_node_zlib2.default.gzip);
 var IMPLEMENTATIONS = {
   none: {
     compress: (bytes) => bytes,
@@ -4550,7 +4584,7 @@ var IMPLEMENTATIONS = {
     decompressInBackground: (bytes) => Promise.resolve(bytes)
   },
   gzip: {
-    compress: (bytes, level) => import_node_zlib.default.gzipSync(bytes, gzipOptions(level)),
+    compress: (bytes, level) => import_node_zlib2.default.gzipSync(bytes, gzipOptions(level)),
     compressInBackground: (bytes, level) => gzip(bytes, gzipOptions(level)),
     decompress: gunzip,
     decompressInBackground: gunzipInBackground
@@ -4568,14 +4602,14 @@ var IMPLEMENTATIONS = {
     decompressInBackground: (bytes, maxBytes) => inPortions(decodeFrame(bytes, maxBytes))
   },
   zstd: {
-    compress: (bytes, level) => import_node_zlib.default.zstdCompressSync(bytes, zstdOptions(level)),
-    compressInBackground: (bytes, level) => (0, import_node_util3.promisify)(import_node_zlib.default.zstdCompress)(bytes, zstdOptions(level)),
+    compress: (bytes, level) => import_node_zlib2.default.zstdCompressSync(bytes, zstdOptions(level)),
+    compressInBackground: (bytes, level) => (0, import_node_util3.promisify)(import_node_zlib2.default.zstdCompress)(bytes, zstdOptions(level)),
     decompress: unzstd,
     decompressInBackground: unzstdInBackground
   }
 };
 function checkCodec(codec) {
-  if (codec === "zstd" && import_node_zlib.default.zstdCompress === void 0)
+  if (codec === "zstd" && import_node_zlib2.default.zstdCompress === void 0)
     throw new KafkaError(
       "UNSUPPORTED_COMPRESSION_TYPE",
       `zstd needs Node 22.15 or newer, and this is Node ${process.versions.node}`
@@ -4609,12 +4643,13 @@ function asKafkaError(error, codec, maxBytes) {
   return new KafkaError("CORRUPT_MESSAGE", `the ${codec} data of the batch: ${message}`);
 }
 function unzstd(bytes, maxBytes) {
+  const options = { chunkSize: CHUNK_BYTES2, finishFlush: zstdEnding(bytes) };
   const frames = [];
   let position = 0;
   let size = 0;
   do {
-    const { buffer, engine } = import_node_zlib.default.zstdDecompressSync(bytes.subarray(position), {
-      ...zstdReadOptions,
+    const { buffer, engine } = import_node_zlib2.default.zstdDecompressSync(bytes.subarray(position), {
+      ...options,
       maxOutputLength: Math.max(maxBytes - size, 1),
       info: true
     });
@@ -4628,35 +4663,47 @@ var isZlibError = (error) => String(error.code).startsWith("Z_");
 function gunzip(bytes, maxBytes) {
   const options = { maxOutputLength: maxBytes, chunkSize: CHUNK_BYTES2 };
   try {
-    return import_node_zlib.default.gunzipSync(bytes, options);
+    return import_node_zlib2.default.gunzipSync(bytes, options);
   } catch (error) {
     if (!isZlibError(error)) throw error;
-    const { engine } = import_node_zlib.default.inflateRawSync(deflatedPart(bytes), {
-      ...options,
-      info: true
-    });
-    return import_node_zlib.default.gunzipSync(withoutJunk(bytes, engine.bytesWritten, error), options);
   }
+  const members = plainMembers(bytes);
+  let step = members.next();
+  for (let size = 0; step.done !== true; ) {
+    const rest = { ...options, maxOutputLength: Math.max(maxBytes - size, 1), info: true };
+    const { buffer, engine } = import_node_zlib2.default.inflateRawSync(step.value, rest);
+    size += buffer.length;
+    step = members.next(engine.bytesWritten);
+  }
+  return import_node_zlib2.default.gunzipSync(step.value, options);
 }
 async function gunzipInBackground(bytes, maxBytes) {
   const options = { chunkSize: LARGE_CHUNK_BYTES };
-  let output = new BoundedOutput(maxBytes);
+  const gunzipped = async (input) => {
+    const output = new BoundedOutput(maxBytes);
+    await output.addFrom(import_node_zlib2.default.createGunzip(options), input);
+    return output.concatenated();
+  };
   try {
-    await output.addFrom(import_node_zlib.default.createGunzip(options), bytes);
+    return await gunzipped(bytes);
   } catch (error) {
     if (!isZlibError(error)) throw error;
-    output = new BoundedOutput(maxBytes);
-    const engine = import_node_zlib.default.createInflateRaw(options);
-    await new BoundedOutput(maxBytes).addFrom(engine, deflatedPart(bytes));
-    await output.addFrom(import_node_zlib.default.createGunzip(options), withoutJunk(bytes, engine.bytesWritten, error));
   }
-  return output.concatenated();
+  const members = plainMembers(bytes);
+  let step = members.next();
+  for (const inflated = new BoundedOutput(maxBytes); step.done !== true; ) {
+    const engine = import_node_zlib2.default.createInflateRaw(options);
+    await inflated.addFrom(engine, step.value);
+    step = members.next(engine.bytesWritten);
+  }
+  return gunzipped(step.value);
 }
 async function unzstdInBackground(bytes, maxBytes) {
+  const options = { chunkSize: LARGE_CHUNK_BYTES, finishFlush: zstdEnding(bytes) };
   const output = new BoundedOutput(maxBytes);
   let position = 0;
   do {
-    const decoder = import_node_zlib.default.createZstdDecompress({ ...zstdReadOptions, chunkSize: LARGE_CHUNK_BYTES });
+    const decoder = import_node_zlib2.default.createZstdDecompress(options);
     await output.addFrom(decoder, bytes.subarray(position));
     position += decoder.bytesWritten;
   } while (position < bytes.length);

@@ -10,10 +10,11 @@ import type { Transform } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import zlib from 'node:zlib'
-import { deflatedPart, withoutJunk } from './compression/gzip-member.ts'
+import { plainMembers } from './compression/gzip-member.ts'
 import { decodeFrame, encodeFrame } from './compression/lz4-frame.ts'
 import { OutputBoundError } from './compression/output-bound.ts'
 import { decodeSnappy, encodeSnappy } from './compression/snappy.ts'
+import { hasWholeFrame } from './compression/zstd-frame.ts'
 import { KafkaError } from './errors.ts'
 import { atOnce, inPortions } from './steps.ts'
 
@@ -52,11 +53,9 @@ const zstdOptions = (level: number = COMPRESSION_LEVELS.zstd.default): zlib.Zstd
   params: { [zlib.constants.ZSTD_c_compressionLevel]: level },
 })
 
-/** With ZSTD_e_end, truncated input is an error. */
-const zstdReadOptions: zlib.ZstdOptions = {
-  chunkSize: CHUNK_BYTES,
-  finishFlush: zlib.constants.ZSTD_e_end,
-}
+/** With ZSTD_e_end, truncated input is an error. For Java it is one only in the first frame. */
+const zstdEnding = (bytes: Buffer): number =>
+  hasWholeFrame(bytes) ? zlib.constants.ZSTD_e_flush : zlib.constants.ZSTD_e_end
 
 const gzip = promisify<Buffer, zlib.ZlibOptions, Buffer>(zlib.gzip)
 
@@ -153,12 +152,13 @@ function asKafkaError(error: unknown, codec: Codec, maxBytes: number): KafkaErro
 
 /** Node before 24.24 reads only one zstd frame. The option `info` tells where it ended, because more may follow. */
 function unzstd(bytes: Buffer, maxBytes: number): Buffer {
+  const options = { chunkSize: CHUNK_BYTES, finishFlush: zstdEnding(bytes) }
   const frames: Buffer[] = []
   let position = 0
   let size = 0
   do {
     const { buffer, engine } = zlib.zstdDecompressSync(bytes.subarray(position), {
-      ...zstdReadOptions,
+      ...options,
       maxOutputLength: Math.max(maxBytes - size, 1),
       info: true,
     }) as unknown as WithInfo
@@ -178,34 +178,46 @@ function gunzip(bytes: Buffer, maxBytes: number): Buffer {
     return zlib.gunzipSync(bytes, options)
   } catch (error) {
     if (!isZlibError(error)) throw error
-    const { engine } = zlib.inflateRawSync(deflatedPart(bytes), {
-      ...options,
-      info: true,
-    }) as unknown as WithInfo
-    return zlib.gunzipSync(withoutJunk(bytes, engine.bytesWritten, error), options)
   }
+  const members = plainMembers(bytes)
+  let step = members.next()
+  for (let size = 0; step.done !== true;) {
+    const rest = { ...options, maxOutputLength: Math.max(maxBytes - size, 1), info: true }
+    const { buffer, engine } = zlib.inflateRawSync(step.value, rest) as unknown as WithInfo
+    size += buffer.length
+    step = members.next(engine.bytesWritten)
+  }
+  return zlib.gunzipSync(step.value, options)
 }
 
 async function gunzipInBackground(bytes: Buffer, maxBytes: number): Promise<Buffer> {
   const options = { chunkSize: LARGE_CHUNK_BYTES }
-  let output = new BoundedOutput(maxBytes)
+  const gunzipped = async (input: Buffer): Promise<Buffer> => {
+    const output = new BoundedOutput(maxBytes)
+    await output.addFrom(zlib.createGunzip(options), input)
+    return output.concatenated()
+  }
   try {
-    await output.addFrom(zlib.createGunzip(options), bytes)
+    return await gunzipped(bytes)
   } catch (error) {
     if (!isZlibError(error)) throw error
-    output = new BoundedOutput(maxBytes)
-    const engine = zlib.createInflateRaw(options)
-    await new BoundedOutput(maxBytes).addFrom(engine, deflatedPart(bytes))
-    await output.addFrom(zlib.createGunzip(options), withoutJunk(bytes, engine.bytesWritten, error))
   }
-  return output.concatenated()
+  const members = plainMembers(bytes)
+  let step = members.next()
+  for (const inflated = new BoundedOutput(maxBytes); step.done !== true;) {
+    const engine = zlib.createInflateRaw(options)
+    await inflated.addFrom(engine, step.value)
+    step = members.next(engine.bytesWritten)
+  }
+  return gunzipped(step.value)
 }
 
 async function unzstdInBackground(bytes: Buffer, maxBytes: number): Promise<Buffer> {
+  const options = { chunkSize: LARGE_CHUNK_BYTES, finishFlush: zstdEnding(bytes) }
   const output = new BoundedOutput(maxBytes)
   let position = 0
   do {
-    const decoder = zlib.createZstdDecompress({ ...zstdReadOptions, chunkSize: LARGE_CHUNK_BYTES })
+    const decoder = zlib.createZstdDecompress(options)
     await output.addFrom(decoder, bytes.subarray(position))
     position += decoder.bytesWritten
   } while (position < bytes.length)

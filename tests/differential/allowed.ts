@@ -74,6 +74,7 @@ export const ALLOWED: readonly Allowed[] = [
     case: 'produce: compressed, broken *',
     path: '*.errorCode',
     ours: ['INVALID_RECORD'],
+    kafka: ['UNKNOWN_SERVER_ERROR', 'CORRUPT_MESSAGE'],
     reason: 'Apache Kafka trips over the bytes; here the error says that the batch is wrong',
   },
   {

@@ -15,6 +15,8 @@ export interface Allowed {
   readonly path: string | RegExp
   /** The values that our broker may have there. Default: any. */
   readonly ours?: readonly unknown[]
+  /** The same for Apache Kafka's server. */
+  readonly kafka?: readonly unknown[]
   readonly reason: string
 }
 
@@ -55,7 +57,8 @@ function matcherOf(entry: Allowed): (difference: Difference) => boolean {
   return (difference) =>
     caseName.test(difference.case) &&
     path.test(difference.path) &&
-    (entry.ours?.includes(difference.ours) ?? true)
+    (entry.ours?.includes(difference.ours) ?? true) &&
+    (entry.kafka?.includes(difference.kafka) ?? true)
 }
 
 function pattern(wildcards: string | RegExp): RegExp {

@@ -46,6 +46,13 @@ function uint32(value: number): Buffer {
 }
 
 const GZIP = compress('gzip', PLAIN)
+const NAMED_HEADER = flipped(GZIP, 3, 8).subarray(0, 10)
+const CHECKED_HEADER = flipped(GZIP, 3, 2).subarray(0, 10)
+const CHECKED_GZIP = join(
+  CHECKED_HEADER,
+  uint32(zlib.crc32(CHECKED_HEADER)).subarray(0, 2),
+  GZIP.subarray(10),
+)
 const SNAPPY = compress('snappy', PLAIN)
 const LZ4_BLOCK = compress('lz4', PLAIN).subarray(11, -4)
 const SKIPPABLE_FRAME = [0x50, 0x2a, 0x4d, 0x18, 1, 0, 0, 0, 7]
@@ -103,6 +110,11 @@ export const ODD: Batches = {
     GZIP.subarray(10),
     JUNK,
   ),
+  'gzip with a reserved flag': packed('gzip', flipped(GZIP, 3, 0x80)),
+  'gzip in two members before junk': packed('gzip', ...HALVES.map((half) => compress('gzip', half)), JUNK),
+  'gzip with a header checksum before junk': packed('gzip', CHECKED_GZIP, JUNK),
+  'gzip before a header without the end of its name': followedBy('gzip', join(NAMED_HEADER, JUNK)),
+  'gzip before a member with a wrong header checksum': followedBy('gzip', flipped(CHECKED_GZIP, 10)),
   'snappy without framing': packed('snappy', SNAPPY.subarray(20)),
   'snappy in two streams': twoStreams('snappy'),
   'snappy with little-endian versions': packed(
@@ -121,6 +133,9 @@ export const ODD: Batches = {
   'lz4 with a wrong content checksum': lz4([0x64, 0x40], join(), uint32(1)),
   'lz4 with a stored end mark': packed('lz4', flipped(compress('lz4', PLAIN), -1, 0x80)),
   'zstd in two frames': twoStreams('zstd'),
+  'zstd before half a header': followedBy('zstd', CHECKED_ZSTD.subarray(0, 5)),
+  'zstd before half a block': followedBy('zstd', CHECKED_ZSTD.subarray(0, 20)),
+  'zstd whose second frame lacks its checksum': packed('zstd', SKIPPABLE_FRAME, CHECKED_ZSTD.subarray(0, -4)),
   'zstd without its size': zstdWithWindow(20),
   'zstd with a window of 128 MiB': zstdWithWindow(27),
   'zstd between skippable frames': packed('zstd', SKIPPABLE_FRAME, CHECKED_ZSTD, SKIPPABLE_FRAME),
@@ -148,6 +163,11 @@ export const BROKEN: Batches = {
   })),
   'gzip with a wrong checksum': packed('gzip', flipped(GZIP, -6)),
   'gzip with a wrong checksum before junk': packed('gzip', flipped(GZIP, -6), JUNK),
+  'gzip with a wrong header checksum': packed('gzip', flipped(CHECKED_GZIP, 10)),
+  'gzip with a reserved flag and without its last byte': packed(
+    'gzip',
+    flipped(GZIP, 3, 0x80).subarray(0, -1),
+  ),
   'gzip before half a member': followedBy('gzip', GZIP.subarray(0, 30)),
   'snappy before junk': followedBy('snappy', JUNK),
   'lz4 in two frames': twoStreams('lz4'),
@@ -156,6 +176,7 @@ export const BROKEN: Batches = {
   'lz4 with a reserved bit in its block size': lz4([0x60, 0x41]),
   'lz4 with a wrong header checksum': packed('lz4', flipped(compress('lz4', PLAIN), 6)),
   'zstd before junk': followedBy('zstd', JUNK),
+  'zstd without its checksum': packed('zstd', CHECKED_ZSTD.subarray(0, -4)),
   'zstd with a wrong checksum': packed('zstd', flipped(CHECKED_ZSTD, -1)),
   'zstd with a window of 256 MiB': zstdWithWindow(28),
 }

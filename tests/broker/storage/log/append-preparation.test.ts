@@ -4,7 +4,13 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { jest } from '@jest/globals'
-import { CODECS, type Codec, compress } from '../../../../common/protocol/compression.ts'
+import {
+  CODECS,
+  type Codec,
+  compress,
+  decompress,
+  decompressInBackground,
+} from '../../../../common/protocol/compression.ts'
 import { KafkaError } from '../../../../common/protocol/errors.ts'
 import type { BatchView } from '../../../../common/protocol/record-batch.ts'
 import { type BatchOptions, decodeRecords, encodeBatch } from '../../../../common/protocol/record-codec.ts'
@@ -183,6 +189,23 @@ describe('the check of compressed batches', () => {
     const plain = batchOf([{ value: 'large '.repeat(MiB / 2) }]).subarray(61)
     expect(await errorOf(bytes(plain, codec))).toBe('NONE')
     expect(await errorOf(bytes(plain, codec, 2))).toBe('INVALID_RECORD')
+  })
+
+  test.each(Object.entries({ ...ODD, ...BROKEN }))(
+    'reads %s in the background as at once',
+    async (_, batch) => {
+      const [codec, packed] = [CODECS[batch[22]! & 7]!, batch.subarray(61)]
+      const atOnce = await Promise.try(decompress, codec, packed, MiB).catch(() => 'damaged')
+      expect(await decompressInBackground(codec, packed, MiB).catch(() => 'damaged')).toEqual(atOnce)
+    },
+  )
+
+  test('stores irregular gzip with many members unchecked', async () => {
+    const members = Array.from({ length: 10_000 }, () => compress('gzip', Buffer.alloc(0)))
+    const options = { codec: 'gzip', compressed: true, timestamp: NOW_MS } as const
+    expect(await errorOf(batchOfBytes(Buffer.concat([...members, Buffer.from('junk')]), options))).toBe(
+      'NONE',
+    )
   })
 
   test('takes a large gzip batch before junk', async () => {
