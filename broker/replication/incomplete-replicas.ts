@@ -278,10 +278,13 @@ export class IncompleteReplicas {
     const { clock, logger } = this.#options
     const { log, isLeader } = partition
     const to = Math.min(range.to, ...answers.map(({ missingUpTo }) => missingUpTo))
-    const isProven = range.isProven || answers.some(({ isLossProven }) => isLossProven)
+    const isTiered = range.from < log.localStartOffset
+    // Retention leaves no gap between the bucket's end and the disk.
+    const isAfterBucket = isTiered && range.from > log.logStartOffset
+    const isProven = range.isProven || isAfterBucket || answers.some(({ isLossProven }) => isLossProven)
     if (!isLeader || partition.mayBeBehind) return
-    // It may be the bucket that has lost them, and the operator can restore its objects.
-    if (!isProven && range.from < log.localStartOffset) return log.missing.remove(range.from, to)
+    // The bucket may have lost its manifest, and the operator can restore that.
+    if (!isProven && isTiered) return log.missing.remove(range.from, to)
     // The log start offset must not pass the high watermark.
     if (range.from <= log.logStartOffset && to > log.highWatermark) return
     // Retention has removed the records before the start of any replica.

@@ -58,6 +58,7 @@ export class SimulatedBroker {
   hasOfflineDirectory = false
   /** Whether the machine has lost data, and not all replicas have been in sync since. */
   isHarmed = false
+  onPowerCut: (() => void) | undefined
 
   /** Returns the brokers of one machine. */
   static ofNode(node: number, processes: number, cluster: SimulatedCluster): SimulatedBroker[] {
@@ -228,6 +229,7 @@ export class SimulatedBroker {
     for (const broker of this.machine) {
       broker.kill()
       broker.disk.losePower()
+      broker.onPowerCut?.()
       broker.isHarmed = true
       broker.#boots += 1
     }

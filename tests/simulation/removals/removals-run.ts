@@ -1,5 +1,5 @@
 /**
- * An operator removes files on one, two or all brokers, running or stopped. Crashes and elections follow. The run checks
+ * An operator removes files on one, two or all brokers, running or stopped. Crashes, power cuts and elections follow. The run checks
  * the two promises of docs/design/removed-files.md, with each replica as the leader.
  */
 import { holdersOf } from '../../../broker/metadata/eligible-replicas.ts'
@@ -16,7 +16,7 @@ import type { Plant, SimulationResult } from '../simulation.ts'
 import type { TopicPlan } from '../topics.ts'
 import { letNextLead } from '../turns.ts'
 import { Ledger } from './ledger.ts'
-import { Remover, type RuleName, RULES } from './remover.ts'
+import { offsetIn, Remover, type RuleName, RULES } from './remover.ts'
 
 const LIMIT_MS = 60_000
 const PAUSE_MS = 400
@@ -40,6 +40,8 @@ export interface Removal {
   readonly topShare: number
   /** The last broker is down from early on, so the victims may be all in-sync replicas. */
   readonly hasLaggard: boolean
+  /** Machines lose power in place of the kills before a removal, and beside the crashes after it. */
+  readonly hasPowerCuts?: boolean
 }
 
 export class RemovalsRun extends Cluster {
@@ -53,6 +55,8 @@ export class RemovalsRun extends Cluster {
   )
   readonly #coordinator = new Coordinator({ ...this.ground, kind: 'group', key: 'any', lane: 'group' })
   readonly #alerts: { topic: string; offset: number; endOffset: number }[] = []
+  /** The offsets that a broker had not flushed when it lost power. */
+  readonly #unflushed: { id: number; topic: string; from: number; to: number }[] = []
   /** Each group commits once. */
   #groups = 0
   #faults = 0
@@ -71,7 +75,9 @@ export class RemovalsRun extends Cluster {
       when: pick(random, ['running', 'each stopped', 'each killed', 'all stopped', 'all killed']),
       topShare: pick(random, [0, 0, 0, 0.3, 1]),
       hasLaggard: victims === 2 && random() < 0.3,
+      hasPowerCuts: seed % 4 === 0,
     }
+    for (const broker of this.brokers) broker.onPowerCut = () => this.#noteCut(broker)
     Object.assign(this.settings, BUCKET_SETTINGS, {
       'offsets.topic.num.partitions': '1',
       'bucket.backup.interval.ms': '5000',
@@ -108,7 +114,7 @@ export class RemovalsRun extends Cluster {
 
   async #play(): Promise<void> {
     const { world, brokers } = this
-    const { rules, hasLaggard, victims } = this.#removal
+    const { rules, hasLaggard, victims, hasPowerCuts, when } = this.#removal
     const pass = (ms: number): Promise<void> => this.#until('time passes', world.sleep(ms))
     for (const plan of PLANS)
       this.#ledgers.push(new Ledger(this, await this.#until('a topic exists', this.#operator.create(plan))))
@@ -123,13 +129,15 @@ export class RemovalsRun extends Cluster {
     await this.#until('a topic is idle', ends[1]!())
     await pass(between(world.random, 3000, 6000))
     // Consumers must not skip records while an intact replica is in sync or eligible.
-    if (victims === 1) for (const one of [plain, idle]) ends.push(this.#repeat(() => this.#check(one), 1000))
+    // After a power cut of all machines, they would wait for offsets that no log has.
+    if (victims === 1 && !(hasPowerCuts && when === 'all killed'))
+      for (const one of [plain, idle]) ends.push(this.#repeat(() => this.#check(one), 1000))
     void this.#operator.electPreferred()
     for (const rule of rules) {
       await this.#until('the brokers restart', this.#remove(rule))
       await pass(between(world.random, 0, 4000))
     }
-    const faults = this.faults(CRASHES)
+    const faults = this.faults(hasPowerCuts ? [...CRASHES, 'power cut'] : CRASHES)
     await pass(between(world.random, 0, 6000))
     faults.stop()
     this.#faults += faults.count
@@ -147,20 +155,19 @@ export class RemovalsRun extends Cluster {
 
   async #remove(rule: RuleName): Promise<void> {
     const { world } = this
-    const { when, topShare, hasLaggard } = this.#removal
+    const { when, topShare, hasLaggard, hasPowerCuts } = this.#removal
+    const end = when.endsWith('stopped') ? 'stop' : hasPowerCuts ? 'cutPower' : 'kill'
     const victims = this.brokers.slice(0, this.#removal.victims)
     const up = this.brokers.slice(0, hasLaggard ? 2 : 3)
     const turns: (readonly SimulatedBroker[])[] = when.startsWith('all') ? [up] : victims.map((one) => [one])
     for (const turn of turns) {
-      for (const broker of when === 'running' ? [] : turn) broker[when.endsWith('killed') ? 'kill' : 'stop']()
+      for (const broker of when === 'running' ? [] : turn) broker[end]()
       await this.poll(() => when === 'running' || turn.every(({ isRunning }) => !isRunning))
       this.#hasIntact &&= [...this.quorum.image.topics.values()].every(({ partitions }) =>
         [...holdersOf(partitions[0]!).keys()].some((id) => id > victims.length),
       )
-      // Without it, tiered records count as lost by the bucket: a limit in docs/design/removed-files.md.
-      const spared = this.#hasIntact ? undefined : 'partition-checkpoint'
       for (const broker of turn.filter((one) => victims.includes(one)))
-        this.#remover.strike(broker, rule, topShare, spared)
+        this.#remover.strike(broker, rule, topShare)
       for (const broker of turn) {
         broker.start()
         await world.sleep(between(world.random, 0, 2000))
@@ -168,6 +175,25 @@ export class RemovalsRun extends Cluster {
       await this.poll(() => turn.every(({ isServing }) => isServing))
       this.#faults += 1
     }
+  }
+
+  #noteCut({ id, disk }: SimulatedBroker): void {
+    const files = LOG_DIRECTORIES.map((one) => disk.contentOf(`${one}/recovery-point-offset-checkpoint`))
+    for (const topic of [...PLANS.map(({ name }) => name), OFFSETS]) {
+      const from = Math.max(...files.map((file) => offsetIn(file, topic)))
+      this.#unflushed.push({ id, topic, from, to: this.#remover.endOf(topic) })
+    }
+  }
+
+  /** Whether power cuts may have taken the copies that the operator has left. Without `offset`: of any record. */
+  #wasCutOff(topic: string, offset?: number): boolean {
+    const { victims, hasLaggard } = this.#removal
+    const cuts = this.#unflushed.filter(
+      (cut) => cut.topic === topic && (offset === undefined || (cut.from <= offset && offset < cut.to)),
+    )
+    const lacks = (id: number): boolean =>
+      cuts.some((cut) => cut.id === id) || (id <= victims && this.#remover.wasRemoved(topic, offset))
+    return cuts.length > 0 && (hasLaggard ? [1, 2] : [1, 2, 3]).every(lacks)
   }
 
   /** A log directory without any file counts as a new disk. If all replicas were on such disks, a person must decide. */
@@ -196,7 +222,7 @@ export class RemovalsRun extends Cluster {
     // No disk has a trace of the partition, so it begins again as after an unclean election.
     const isTraceless = topShare > 0 && rules.some((rule) => rule === 'all files' || rule === 'the folders')
     if (isTraceless && !this.#hasIntact && ledger.topic.plan.isTiered) return
-    for (const { key, offset } of wrong) {
+    for (const { key, offset } of wrong.filter((one) => !this.#wasCutOff(name, one.offset))) {
       const what = `key ${key} of ${name}, last written at offset ${offset}, is lost or wrong`
       const wasRemoved = acknowledged.some(
         (one) => one.key === key && this.#remover.wasRemoved(name, one.offset),
@@ -205,7 +231,8 @@ export class RemovalsRun extends Cluster {
       else if (!wasRemoved) this.story.violation(`${what}, although its file was not removed`)
       else this.#mustBeAlerted(name, what, offset)
     }
-    if (this.#hasIntact && this.#alerts.length > 0) this.story.violation('a false alert about lost records')
+    const alerts = this.#alerts.filter(({ topic, offset }) => !this.#wasCutOff(topic, offset))
+    if (this.#hasIntact && alerts.length > 0) this.story.violation('a false alert about lost records')
   }
 
   /** The checkpoints are the evidence. After a kill, they do not have the last offsets. */
@@ -241,7 +268,7 @@ export class RemovalsRun extends Cluster {
     const lost = answer.groups.find(
       (one) => `g${one.topics[0]!.partitions[0]!.committedOffset}` !== one.groupId,
     )
-    if (lost === undefined) return
+    if (lost === undefined || this.#wasCutOff(OFFSETS)) return
     const what = `group ${lost.groupId} has lost its offset`
     if (this.#hasIntact || !this.#remover.wasRemoved(OFFSETS)) this.story.violation(what)
     else this.#mustBeAlerted(OFFSETS, what)

@@ -7,6 +7,10 @@ test.each<[string, Partial<Removal>]>([
   ['old segments, and later the indexes', { rules: ['old segments', 'indexes'] }],
   ['old segments on both in-sync replicas', { victims: 2, hasLaggard: true }],
   ['all files of two running brokers', { victims: 2, rules: ['all files'], when: 'running', topShare: 1 }],
+  [
+    'old files after a power cut',
+    { victims: 2, rules: ['old files'], when: 'each killed', hasPowerCuts: true },
+  ],
 ])(
   'both promises hold after the removal of %s',
   async (_name, removal) => {
@@ -23,7 +27,7 @@ test.each<[string, Partial<Removal>]>([
   300_000,
 )
 
-test.each([21, 70, 247, 285])(
+test.each([21, 70, 165, 247, 285])(
   'both promises hold with seed %i',
   async (seed) => {
     expect((await new RemovalsRun(seed).run()).violations).toEqual([])

@@ -37,11 +37,16 @@ export class Remover {
   /** The offsets of the removed segments, by partition. */
   readonly #removed = new Map<string, [from: number, to: number][]>()
   readonly #cluster: Cluster
-  readonly #endOf: (topic: string) => number
+  readonly #lastOf: (topic: string) => number
 
-  constructor(cluster: Cluster, endOf: (topic: string) => number) {
+  constructor(cluster: Cluster, lastOf: (topic: string) => number) {
     this.#cluster = cluster
-    this.#endOf = endOf
+    this.#lastOf = lastOf
+  }
+
+  /** No log of the topic reaches this offset yet. */
+  endOf(topic: string): number {
+    return this.#lastOf(topic) + UNNOTICED_RECORDS
   }
 
   wasRemoved(topic: string, offset?: number): boolean {
@@ -50,18 +55,18 @@ export class Remover {
   }
 
   /** `topShare`: the share of the log directories' own files that go too. */
-  strike({ disk, id }: SimulatedBroker, rule: RuleName, topShare: number, spared?: string): void {
+  strike({ disk, id }: SimulatedBroker, rule: RuleName, topShare: number): void {
     const { world, story } = this.#cluster
     const { random } = world
     for (const directory of LOG_DIRECTORIES) {
-      const checkpoint = String(disk.contentOf(`${directory}/replication-offset-checkpoint`))
+      const checkpoint = disk.contentOf(`${directory}/replication-offset-checkpoint`)
       for (const folder of disk.directoriesIn(directory).filter((name) => name.endsWith('-0'))) {
         const topic = path.basename(folder, '-0')
         const files = disk.filesIn(folder)
         const bases = files.filter((file) => file.endsWith('.log')).map(baseOf)
         const segments = { bases, chosen: pick(random, [0, ...bases]), random }
         // Nothing else shows that a segment existed, if it is younger than the last checkpoint.
-        const known = Number(new RegExp(`^${topic} 0 (\\d+)$`, 'm').exec(checkpoint)?.[1] ?? 0)
+        const known = offsetIn(checkpoint, topic)
         const isLastTrace = (file: string): boolean => file.includes('checksums') && baseOf(file) >= known
         const gone = files.filter(
           (file) => RULES[rule](path.basename(file), baseOf(file), segments) && !isLastTrace(file),
@@ -69,21 +74,20 @@ export class Remover {
         const ranges = gone
           .filter((file) => /\.log(\.swap)?$/.test(file))
           .map(baseOf)
-          .map((from): [number, number] => [
-            from,
-            bases.find((base) => base > from) ?? this.#endOf(topic) + UNNOTICED_RECORDS,
-          ])
+          .map((from): [number, number] => [from, bases.find((base) => base > from) ?? this.endOf(topic)])
         this.#removed.set(`${topic}-0`, [...(this.#removed.get(`${topic}-0`) ?? []), ...ranges])
         for (const file of rule === 'the folders' ? [folder] : gone) disk.wipe(file)
         story.tell('FAULT', `broker ${id} loses of ${folder} (segments ${bases.join()}): ${names(gone)}`)
       }
-      const gone = disk
-        .filesIn(directory)
-        .filter((file) => random() < topShare && path.basename(file) !== spared)
+      const gone = disk.filesIn(directory).filter(() => random() < topShare)
       for (const file of gone) disk.wipe(file)
       story.tell('FAULT', `broker ${id} loses of ${directory}: ${names(gone)}`)
     }
   }
+}
+
+export function offsetIn(checkpoint: Buffer | undefined, topic: string): number {
+  return Number(new RegExp(`^${topic} 0 (\\d+)$`, 'm').exec(String(checkpoint))?.[1] ?? 0)
 }
 
 function baseOf(file: string): number {
