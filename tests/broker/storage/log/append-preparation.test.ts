@@ -195,7 +195,7 @@ describe('the check of compressed batches', () => {
     'reads %s in the background as at once',
     async (_, batch) => {
       const [codec, packed] = [CODECS[batch[22]! & 7]!, batch.subarray(61)]
-      const atOnce = await Promise.try(decompress, codec, packed, MiB).catch(() => 'damaged')
+      const atOnce = await (async () => decompress(codec, packed, MiB))().catch(() => 'damaged')
       expect(await decompressInBackground(codec, packed, MiB).catch(() => 'damaged')).toEqual(atOnce)
     },
   )
