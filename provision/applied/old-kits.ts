@@ -15,7 +15,7 @@ export async function guard({ host }: Node): Promise<void> {
   const install = script(
     `text=$(cat)
 if [ "$text" != "$(cat "$1" 2>/dev/null)" ]; then
-  umask 022; printf '%s\\n' "$text" > "$1.new"; sync "$1.new"; mv -fT "$1.new" "$1"; systemctl daemon-reload
+  printf '%s\\n' "$text" > "$1.new"; sync "$1.new"; mv -fT "$1.new" "$1"; systemctl daemon-reload
 fi
 systemctl is-enabled --quiet "$2" && systemctl is-active --quiet "$2" || systemctl enable --quiet --now "$2"`,
     GUARD_FILE,

@@ -20,7 +20,7 @@ export function putPlannedWork(json: string, ageSeconds: number): Command {
   return asRoot(
     script(
       `[ -e "$4" ] || exit 0
-umask 022; printf '%s\\n' "$2" > "$1.$$"; touch -d "$3 seconds ago" "$1.$$"; mv -fT "$1.$$" "$1"`,
+printf '%s\\n' "$2" > "$1.$$"; touch -d "$3 seconds ago" "$1.$$"; mv -fT "$1.$$" "$1"`,
       PLANNED_FILE,
       json,
       String(ageSeconds),

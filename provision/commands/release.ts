@@ -112,7 +112,7 @@ export const NOT_AS_MADE = 'is not what this release was made of'
 export function unpackRelease(home: string, id: string, archiveSha256: string): Command {
   return asRoot(
     script(
-      `umask 022; export LC_ALL=C; releases="$1/releases"; mkdir -p "$releases"
+      `export LC_ALL=C; releases="$1/releases"; mkdir -p "$releases"
 for left in "$releases"/.incoming.* "$releases"/.partial.*; do [ -d "/proc/\${left##*.}" ] || rm -rf "$left"; done
 archive="$releases/.incoming.$$"; partial="$releases/.partial.$$"
 trap 'rm -rf "$archive" "$partial"' EXIT

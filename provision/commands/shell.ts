@@ -25,9 +25,16 @@ export function command(...argv: string[]): Command {
   return { argv, asRoot: false }
 }
 
+/**
+ * The first line of each script. A hardened host's own mask would close new folders to the services, so a script that writes
+ * a secret sets its own. The `sync` of uutils flushes all file systems, also a stalled one, unless `-f` limits it.
+ */
+export const PRELUDE =
+  'umask 022; sync() { case $(command sync --version) in *uutils*) command sync -f "$@" ;; *) command sync "$@" ;; esac; }\n'
+
 /** Runs `text` in a POSIX shell that stops at the first failure and at unset variables. `values` are $1, $2, … */
 export function script(text: string, ...values: string[]): Command {
-  return command('sh', '-euc', text, 'sh', ...values)
+  return command('sh', '-euc', PRELUDE + text, 'sh', ...values)
 }
 
 export function asRoot(wanted: Command): Command {

@@ -47,13 +47,14 @@ export function parseUser(stdout: string): FoundUser | undefined {
 
 /**
  * Creates the user without a password. So it can be used only through sudo, root's su, or an SSH key that somebody
- * adds.
+ * adds. A hardened host would give it no group of its own, and would let the account expire.
  */
 export function createUser(user: string, home: string): Command {
   return asRoot(
     script(
-      `umask 022; [ -e "$2" ] || cp -r /etc/skel "$2"
-useradd --comment '${OURS}' --no-create-home --home-dir "$2" --shell /bin/bash "$1"
+      `[ -e "$2" ] || cp -r /etc/skel "$2"
+if getent group "$1" > /dev/null; then group="--gid=$1"; else group=--user-group; fi
+useradd --comment '${OURS}' "$group" --key PASS_MAX_DAYS=-1 --inactive -1 --no-create-home --home-dir "$2" --shell /bin/bash "$1"
 ${OWN_HOME}`,
       user,
       home,

@@ -1,5 +1,5 @@
 /** The errors of commands on a host. Code that also runs on the hosts imports them from here, because a release has no ssh2. */
-import { NO_SPACE, type Command } from '../commands/shell.ts'
+import { NO_SPACE, PRELUDE, type Command } from '../commands/shell.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { HostTrouble, Output } from './host.ts'
 
@@ -33,6 +33,8 @@ export class CommandFailed extends HostError {
 
 export function summary({ argv }: Command): string {
   const shown =
-    argv[0] === 'sh' && argv[1] === '-euc' ? (argv[2]!.trim().split('\n')[0] ?? 'sh') : argv.join(' ')
+    argv[0] === 'sh' && argv[1] === '-euc'
+      ? (argv[2]!.replace(PRELUDE, '').trim().split('\n')[0] ?? 'sh')
+      : argv.join(' ')
   return `"${shown.length > 80 ? `${shown.slice(0, 77)}…` : shown}"`
 }

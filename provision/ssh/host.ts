@@ -8,6 +8,7 @@
 import { createReadStream } from 'node:fs'
 import { pipeline } from 'node:stream/promises'
 import { Readable, Transform, type Duplex } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
 import ssh2 from 'ssh2'
 import type { Client, ClientChannel, ConnectConfig, ServerHostKeyAlgorithm } from 'ssh2'
 import { commandLine, type Command } from '../commands/shell.ts'
@@ -108,6 +109,7 @@ const RUN_TIMEOUT_MS = 60_000
 const RELEASE_TIMEOUT_MS = 5_000
 /** The reason with which an SSH server refuses a channel that its settings forbid (RFC 4254). */
 const PROHIBITED = 1
+const SESSION_RETRY_MS = 100
 const NO_FORWARDING = 'its sshd forbids tunnels. Set AllowTcpForwarding local in /etc/ssh/sshd_config'
 /** The largest output of our commands is the metadata of a million partitions, which is far smaller. */
 const MAX_OUTPUT_CHARS = 256 * 1024 * 1024
@@ -176,6 +178,10 @@ export class SshHost implements ForwardingHost {
   readonly #client: Client
   #failure: HostError | undefined
   #isClosed = false
+  /** The commands that run or start now. */
+  #sessions = 0
+  /** Counts the commands that have ended. */
+  #ended = 0
 
   constructor(address: Address, client: Client) {
     this.name = address.name
@@ -193,8 +199,8 @@ export class SshHost implements ForwardingHost {
   }
 
   attempt(command: Command, options: RunOptions = {}): Promise<Output> {
-    return this.#bounded(command, options.timeoutMs ?? RUN_TIMEOUT_MS, async (opened) => {
-      const { channel, ended } = opened(await this.#start(command, options))
+    return this.#bounded(command, options.timeoutMs ?? RUN_TIMEOUT_MS, async (opened, late) => {
+      const { channel, ended } = opened(await this.#start(command, late, options))
       const over = new AbortController()
       void ended.then(() => over.abort())
       const [output] = await Promise.all([ended, send(channel, options, over.signal)])
@@ -203,7 +209,7 @@ export class SshHost implements ForwardingHost {
   }
 
   hold(command: Command, isReady: (stdout: string) => boolean): Promise<Held> {
-    return this.#bounded(command, RUN_TIMEOUT_MS, async (opened) => {
+    return this.#bounded(command, RUN_TIMEOUT_MS, async (opened, late) => {
       let stdout = ''
       let ready = (): void => {}
       const readiness = new Promise<undefined>((resolve) => (ready = () => resolve(undefined)))
@@ -211,7 +217,7 @@ export class SshHost implements ForwardingHost {
         stdout += text
         if (isReady(stdout)) ready()
       }
-      const started = await this.#start(command, { onOutput })
+      const started = await this.#start(command, late, { onOutput })
       const { channel, ended } = opened(started)
       const output = await Promise.race([readiness, ended])
       if (output === undefined) return held(channel, ended)
@@ -220,8 +226,8 @@ export class SshHost implements ForwardingHost {
   }
 
   stream(command: Command): Promise<HostStream> {
-    return this.#bounded(command, RUN_TIMEOUT_MS, () =>
-      this.#open(command, (channel) => {
+    return this.#bounded(command, RUN_TIMEOUT_MS, (_opened, late) =>
+      this.#open(command, late, (channel) => {
         channel.setEncoding('utf8')
         channel.stderr.resume()
         // The reader sees the error at its stream, which ends.
@@ -267,21 +273,21 @@ export class SshHost implements ForwardingHost {
   async #bounded<T>(
     command: Command,
     timeoutMs: number,
-    work: (opened: (started: Started) => Started) => Promise<T>,
+    work: (opened: (started: Started) => Started, late: AbortSignal) => Promise<T>,
   ): Promise<T> {
     const late = Promise.withResolvers<never>()
     let channel: ClientChannel | undefined
-    let isOver = false
+    const over = new AbortController()
     const timer = setTimeout(() => {
-      isOver = true
+      over.abort()
       channel?.destroy()
       late.reject(this.#lost(command, true))
     }, timeoutMs)
     const done = work((started) => {
       channel = started.channel
-      if (isOver) channel.destroy()
+      if (over.signal.aborted) channel.destroy()
       return started
-    })
+    }, over.signal)
     // After the time limit, nothing uses this result.
     done.catch(() => {})
     try {
@@ -291,19 +297,32 @@ export class SshHost implements ForwardingHost {
     }
   }
 
+  /** sshd refuses a channel beyond its MaxSessions. The command then waits until another one has ended. */
+  async #open<T>(command: Command, late: AbortSignal, listen: (channel: ClientChannel) => T): Promise<T> {
+    for (; ; await sleep(SESSION_RETRY_MS)) {
+      if (this.#isClosed || late.aborted) throw this.#lost(command, false)
+      const ended = this.#ended
+      const opened = await this.#exec(command, listen)
+      if (!(opened instanceof Error)) return opened
+      const isFull = 'reason' in opened && (this.#sessions > 0 || this.#ended > ended)
+      if (!isFull) throw this.#refused(command, opened)
+    }
+  }
+
   /** Calls `listen` as soon as the channel is open, because a short command can end in the same packet. */
-  #open<T>(command: Command, listen: (channel: ClientChannel) => T): Promise<T> {
-    return new Promise((resolve, reject) => {
-      if (this.#isClosed) return reject(this.#lost(command, false))
+  #exec<T>(command: Command, listen: (channel: ClientChannel) => T): Promise<T | Error> {
+    return new Promise((resolve) => {
       this.#client.exec(commandLine(command), (error, channel) => {
-        if (error) reject(this.#refused(command, error))
-        else resolve(listen(channel))
+        if (error) this.#sessions -= 1
+        else channel.once('close', () => ((this.#sessions -= 1), (this.#ended += 1)))
+        resolve(error ?? listen(channel))
       })
+      this.#sessions += 1
     })
   }
 
-  #start(command: Command, options: RunOptions): Promise<Started> {
-    return this.#open(command, (channel) => ({ channel, ended: collect(channel, options) }))
+  #start(command: Command, late: AbortSignal, options: RunOptions): Promise<Started> {
+    return this.#open(command, late, (channel) => ({ channel, ended: collect(channel, options) }))
   }
 
   #complete(command: Command, { exitCode, ...output }: Collected): Output {

@@ -5,6 +5,11 @@ import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
 await describeWith(hostsWithEtcd, 'three new hosts', (needed) => {
   const used = useHosts(needed, { bare: true, secure: true })
 
+  test('include a hardened one', async () => {
+    const look = 'umask; sshd -T | grep maxsessions; findmnt -no OPTIONS /tmp | grep -o noexec | uniq'
+    expect(await used.trial.onHost(2, `sudo sh -c '${look}'`)).toBe('0027\nmaxsessions 4\nnoexec')
+  })
+
   test('get a secure cluster that keeps records, and a second run changes nothing', async () => {
     await used.trial.provision()
     expect((await used.trial.waitUntilHealthy()).problems).toEqual([])

@@ -16,6 +16,7 @@ import { randomBytes } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { execa, execaSync } from 'execa'
+import { harden } from './hardened-host.ts'
 import { LoopDevice } from './loop-device.ts'
 import { withinCgroup } from './own-cgroup.ts'
 import { childrenOf, kill, removeHosts } from './systemd-hosts-reaper.ts'
@@ -24,6 +25,8 @@ import type { HostsImage } from '../setup/hosts-image.ts'
 const REBOOTED = 133
 /** SIGRTMIN+4, at which systemd shuts its host down. */
 const POWER_OFF = 38
+/** This host has the settings of a company's hardened image. */
+const HARDENED = 2
 const KEY = 'id_ed25519'
 const BOOT_TIMEOUT_MS = 120_000
 const REAPER = path.join(import.meta.dirname, 'systemd-hosts-reaper.ts')
@@ -314,6 +317,7 @@ async function prepare(
     'home/ubuntu/.ssh/authorized_keys': await readFile(`${identityFile}.pub`, 'utf8'),
   })
   await execa('chroot', [host.root, 'chown', '-R', 'ubuntu:ubuntu', '/home/ubuntu/.ssh'])
+  if (host.id === HARDENED) await harden(host.root)
   await execa('systemd-machine-id-setup', [`--root=${host.root}`])
   const key = path.join(host.root, 'etc/ssh/ssh_host_ed25519_key')
   await execa('sh', ['-c', 'rm -f "$1"/etc/ssh/ssh_host_*', 'sh', host.root])
