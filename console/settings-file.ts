@@ -76,6 +76,7 @@ export function readSettingsFile(
   refuseOrWarn(file, [
     ...checkAlertSettings(settings.alerts).map(({ message }) => message),
     ...accountMistakes(web),
+    ...(web.signOn && web.publicUrl === undefined ? ['web.signOn needs web.publicUrl.'] : []),
   ])
   const secrets = {
     key: newKey(),

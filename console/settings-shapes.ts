@@ -10,6 +10,7 @@ import type {
   ConsoleSettings,
   ExpectedNode,
   OwnNode,
+  SignOnSettings,
   WatchedService,
   WebSettings,
 } from './settings.ts'
@@ -67,6 +68,23 @@ const PORT = { description: 'a number from 0 to 65535', type: 'integer', minimum
 const DURATION = text('a duration such as "5m"')
 const PROPERTIES = mapOf({ description: 'a string', type: ['string', 'number', 'boolean'] })
 
+const ROLES_BY_NAME = listOf(
+  objectOf<WebSettings['accounts'][0]>({ name: TEXT, role: oneOf(ROLES) }, ['name', 'role']),
+)
+
+const SIGN_ON = objectOf<SignOnSettings>(
+  {
+    issuer: text('a URL such as https://login.example.com', { format: 'url' }),
+    clientId: TEXT,
+    scope: { description: 'a string such as "email groups"', type: 'string' },
+    prefix: { description: 'a string such as "sso:"', type: 'string' },
+    userClaim: TEXT,
+    teamsClaim: TEXT,
+    teams: ROLES_BY_NAME,
+  },
+  ['issuer', 'clientId', 'scope', 'prefix', 'teams'],
+)
+
 const WEB = objectOf<WebSettings>(
   {
     host: text('an address, such as 127.0.0.1'),
@@ -78,9 +96,8 @@ const WEB = objectOf<WebSettings>(
       'keyFile',
     ]),
     names: listOf(text(HOST_NAME_RULE, { format: 'hostName' })),
-    accounts: listOf(
-      objectOf<WebSettings['accounts'][0]>({ name: TEXT, role: oneOf(ROLES) }, ['name', 'role']),
-    ),
+    accounts: ROLES_BY_NAME,
+    signOn: SIGN_ON,
     anonymous: oneOf(ROLES),
     allowChanges: FLAG,
     allowExport: FLAG,
@@ -143,6 +160,10 @@ const SETTINGS_FILE = objectOf<ConsoleSettings>(
     },
     visitorsLogIn: FLAG,
     canary: FLAG,
+    proxy: objectOf<ConsoleSettings['proxy']>(
+      { url: text('a URL such as http://proxy:3128', { format: 'url' }), except: TEXTS },
+      ['url'],
+    ),
     web: WEB,
     nodes: listOf(NODE),
     self: SELF,
@@ -173,6 +194,7 @@ const SECRETS_FILE = objectOf<ConsoleSecrets & { setAt: unknown }>({
   kafka: PROPERTIES,
   passwordHashes: mapOf(TEXT),
   channels: mapOf(TEXT),
+  clientSecrets: mapOf(TEXT),
   setAt: {},
 })
 

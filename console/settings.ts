@@ -2,6 +2,8 @@
  * The settings of one console. Provisioning writes them as JSON, for `console/main.ts --settings FILE`. For any
  * other Kafka they come from variables.
  */
+import type { ProxySettings } from '../common/http/proxy.ts'
+import type { Naming } from '../common/security/token-names.ts'
 import type { Role } from './api/rights.ts'
 import type { AlertSettings } from './alerts/settings.ts'
 
@@ -30,6 +32,8 @@ export interface ConsoleSettings {
   /** A JSON file with `managedUsers` and `managedTopics`. They are read at each use, so a new user or topic needs no restart. */
   readonly managedFile?: string
   readonly alerts: AlertSettings
+  /** For the channels of alerts, and for the identity provider. */
+  readonly proxy?: ProxySettings
   /** False turns the canary off. It never runs with the place `other`. */
   readonly canary?: boolean
   /** The console's own folder: history, outbox, silences, audit log, and `ADDRESS_FILE`. */
@@ -58,6 +62,17 @@ export interface WebSettings {
   readonly allowExport: boolean
   /** The address that alerts link to. */
   readonly publicUrl?: string
+  /** It needs `publicUrl` and `visitorsLogIn`. The brokers must accept the provider's ID tokens, and read the same names in them. */
+  readonly signOn?: SignOnSettings
+}
+
+export interface SignOnSettings extends Naming {
+  readonly issuer: string
+  readonly clientId: string
+  /** Words beside `openid`. */
+  readonly scope: string
+  /** The names have the prefix. So have those of people in `accounts`. */
+  readonly teams: readonly { readonly name: string; readonly role: Role }[]
 }
 
 export interface ExpectedNode {
@@ -104,6 +119,8 @@ export interface ConsoleSecrets {
   readonly passwordHashes?: Readonly<Record<string, string>>
   /** The URL or key of each channel, by the name that the channel's `secret` has. */
   readonly channels?: Readonly<Record<string, string>>
+  /** By the `clientId` of single sign-on. */
+  readonly clientSecrets?: Readonly<Record<string, string>>
 }
 
 /** While provisioning restarts or stops nodes, alerts about them wait. The file counts until `PLANNED_FOR_MS` after it was last written. */

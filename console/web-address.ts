@@ -6,9 +6,9 @@ import { isLoopback } from '../common/runtime/loopback.ts'
 import type { WebSettings } from './settings.ts'
 
 /** Whether the settings would open the page, or passwords, to a network without saying so. */
-export function isExposed({ host, accounts, anonymous, tls }: WebSettings): boolean {
+export function isExposed({ host, accounts, signOn, anonymous, tls }: WebSettings): boolean {
   if (isLoopback(host)) return false
-  return accounts.length > 0 ? tls === undefined : anonymous === undefined
+  return accounts.length > 0 || signOn !== undefined ? tls === undefined : anonymous === undefined
 }
 
 /** The names that the operator has given the page. */

@@ -285,10 +285,10 @@ const ENTRIES = {
   },
   'oauth-keys-unreachable': {
     severity: 'warning',
-    cause: 'the identity provider is down, or the node cannot reach oauth.jwksUrl.',
+    cause: 'the identity provider is down, or the node cannot reach it or does not trust its certificate.',
     why: 'the broker refuses tokens that are signed with a key that it does not have.',
     cure: (on) =>
-      cure`check oauth.jwksUrl in cluster.yaml, then try it from the node: [[${on} curl -sS URL]]`,
+      cure`check oauth and proxy in cluster.yaml, then try it from the node: [[${on} curl -sS URL]]`,
   },
   'quorum-full': {
     severity: 'critical',

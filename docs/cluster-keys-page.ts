@@ -36,8 +36,13 @@ ${sections.join('\n\n')}
 `
 }
 
+function referredTo(pointer: string | undefined): Schema | undefined {
+  const steps = pointer?.split('/').slice(1)
+  return steps?.reduce((part, step) => Reflect.get(part, step) as Schema, ROOT)
+}
+
 function linesOf(key: string, given: Schema, isRequired: boolean): string[] {
-  const schema = { ...ROOT.definitions![given.$ref?.split('/').at(-1) ?? ''], ...given }
+  const schema = { ...referredTo(given.$ref), ...given }
   const { type = [], description, items, additionalProperties } = schema
   const choices = schema.enum ?? items?.enum
   const facts = [

@@ -7604,27 +7604,64 @@ var init_jaas = __esm({
   }
 });
 
+// common/security/fresh-token.ts
+function freshTokens(renew, first) {
+  let last = { token: "", renewAtMs: 0, untilMs: 0 };
+  let renewal;
+  const keep = ({ token, lifetimeMs }, fromMs) => {
+    last = { token, renewAtMs: fromMs + lifetimeMs * RENEW_AFTER, untilMs: fromMs + lifetimeMs };
+  };
+  const begin = () => {
+    const startedMs = Date.now();
+    const whole = renew().then((grant) => keep(grant, startedMs)).finally(() => renewal = void 0);
+    const briefly = new Promise((resolve2) => {
+      const timer = setTimeout(resolve2, PATIENCE_MS);
+      void whole.catch(() => last.renewAtMs = Math.min(Date.now() + RETRY_MS, last.untilMs)).finally(() => (clearTimeout(timer), resolve2()));
+    });
+    return { whole, briefly };
+  };
+  if (first !== void 0) keep(first, Date.now());
+  return async () => {
+    if (Date.now() < last.renewAtMs) return last.token;
+    const { whole, briefly } = renewal ??= begin();
+    if (Date.now() < last.untilMs) await briefly;
+    if (Date.now() >= last.untilMs) await whole;
+    return last.token;
+  };
+}
+var RENEW_AFTER, PATIENCE_MS, RETRY_MS;
+var init_fresh_token = __esm({
+  "common/security/fresh-token.ts"() {
+    "use strict";
+    init_node_20();
+    RENEW_AFTER = 0.7;
+    PATIENCE_MS = 1e3;
+    RETRY_MS = 2e3;
+  }
+});
+
+// common/security/token-names.ts
+function claimsOf(token) {
+  try {
+    return { ...JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString()) };
+  } catch {
+    return {};
+  }
+}
+var init_token_names = __esm({
+  "common/security/token-names.ts"() {
+    "use strict";
+    init_node_20();
+  }
+});
+
 // client/oauth/token-endpoint.ts
 var token_endpoint_exports = {};
 __export(token_endpoint_exports, {
   tokensFrom: () => tokensFrom
 });
 function tokensFrom(endpoint) {
-  let latest;
-  let renewAtMs = 0;
-  const renew = async () => {
-    const startedMs = Date.now();
-    let lifetimeMs = 0;
-    renewAtMs = Infinity;
-    try {
-      const grant = await askFor(endpoint);
-      lifetimeMs = grant.lifetimeMs;
-      return grant.token;
-    } finally {
-      renewAtMs = startedMs + lifetimeMs * RENEW_AFTER;
-    }
-  };
-  return () => Date.now() < renewAtMs ? latest : latest = renew();
+  return freshTokens(() => askFor(endpoint));
 }
 async function askFor(endpoint) {
   const provider = `The identity provider at ${endpoint.url.origin}${endpoint.url.pathname}`;
@@ -7670,7 +7707,7 @@ function post({
   });
 }
 function lifetimeOf(token, fields) {
-  const { exp } = objectIn(Buffer.from(token.split(".")[1] ?? "", "base64url"));
+  const { exp } = claimsOf(token);
   const lifetimeMs = typeof exp === "number" ? exp * 1e3 - Date.now() : Number(fields["expires_in"]) * 1e3;
   return lifetimeMs > 0 ? lifetimeMs : 0;
 }
@@ -7681,16 +7718,17 @@ function objectIn(json2) {
     return {};
   }
 }
-var import_errors2, TIMEOUT_MS2, MAX_RESPONSE_BYTES, RENEW_AFTER;
+var import_errors2, TIMEOUT_MS2, MAX_RESPONSE_BYTES;
 var init_token_endpoint = __esm({
   "client/oauth/token-endpoint.ts"() {
     "use strict";
     init_node_20();
     init_call();
     import_errors2 = require("./client.js");
+    init_fresh_token();
+    init_token_names();
     TIMEOUT_MS2 = 8e3;
     MAX_RESPONSE_BYTES = 1024 * 1024;
-    RENEW_AFTER = 0.7;
   }
 });
 
@@ -7765,12 +7803,12 @@ async function providerTokens(url, properties, options, environment) {
   });
 }
 function unsecuredTokens(options) {
-  const claimsOf = (kind, valueOf2) => withPrefix(options, `unsecuredLogin${kind}Claim_`).map(([name, text]) => [name, valueOf2(text)]);
+  const claimsOf2 = (kind, valueOf2) => withPrefix(options, `unsecuredLogin${kind}Claim_`).map(([name, text]) => [name, valueOf2(text)]);
   const claims = Object.fromEntries([
-    ...claimsOf("String", String),
-    ...claimsOf("Number", Number),
+    ...claimsOf2("String", String),
+    ...claimsOf2("Number", Number),
     // The first character of a list is its separator.
-    ...claimsOf("List", (text) => text.length < 2 ? [] : text.slice(1).split(text[0]))
+    ...claimsOf2("List", (text) => text.length < 2 ? [] : text.slice(1).split(text[0]))
   ]);
   if (!claims[options.get("unsecuredLoginPrincipalClaimName") ?? "sub"])
     throw new import_config_error6.ConfigError(

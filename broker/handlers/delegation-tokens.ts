@@ -94,10 +94,11 @@ export const describeDelegationToken: Handler<typeof DescribeDelegationToken> = 
   return { errorCode: 0, tokens: described.flat(), throttleTimeMs: 0 }
 }
 
-function provenUser({ identity: { user, provenBy }, session }: RequestContext): string {
+function provenUser({ identity: { user, provenBy, teams }, session }: RequestContext): string {
   // A removed user's connection stays open for a moment. A token from that moment would not end with the user.
   const isRevoked = session.login?.proof?.whyRevoked() !== undefined
-  if (provenBy === 'nothing' || provenBy === 'token' || isRevoked)
+  // A token of single sign-on would outlast the user's removal at the identity provider.
+  if (provenBy === 'nothing' || provenBy === 'token' || teams !== undefined || isRevoked)
     throw new KafkaError('DELEGATION_TOKEN_REQUEST_NOT_ALLOWED')
   return user
 }

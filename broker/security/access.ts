@@ -5,12 +5,18 @@ import type { DeniedRight } from '../../common/runtime/symptoms.ts'
 export interface Identity {
   /** The name without `User:`. For a delegation token, this is the token's owner. */
   readonly user: string
+  /** The names without `Team:`, sorted. Only logins through `sasl.oauthbearer.issuers` have this list. */
+  readonly teams?: readonly string[]
   readonly provenBy: 'nothing' | 'certificate' | 'password' | 'oauth' | 'token'
   /** The client has shown the certificate of a broker of this cluster. It may do everything. */
   readonly isBroker: boolean
 }
 
 export const ANONYMOUS: Identity = { user: 'ANONYMOUS', provenBy: 'nothing', isBroker: false }
+
+export function hasSameTeams({ teams: a = [] }: Identity, { teams: b = [] }: Identity): boolean {
+  return a === b || (a.length === b.length && a.every((team, index) => team === b[index]))
+}
 
 /** Undefined for a client that has not authenticated. */
 export function namedUser({ user, provenBy }: Identity): string | undefined {

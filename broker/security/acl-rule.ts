@@ -2,7 +2,7 @@
  * The rule by which ACLs decide, as in Kafka's StandardAuthorizer:
  *
  * 1. A super user may do everything.
- * 2. An ACL applies if it covers the resource (by its name, a prefix, or `*`), the user and the user's address.
+ * 2. An ACL applies if it covers the resource (by its name, a prefix, or `*`), the user or one of the user's teams, and the user's address.
  * 3. If such an ACL denies the operation, the answer is no.
  * 4. If such an ACL allows the operation, or an operation that implies it, the answer is yes.
  * 5. Otherwise the answer is no. With `allow.everyone.if.no.acl.found` it is yes, if no ACL covers the resource.
@@ -14,12 +14,15 @@ import {
   type AclResource,
   type Operation,
   OPERATION_CODES,
+  RESOURCE_CODES,
   type ResourceType,
 } from '../../common/protocol/acl-codes.ts'
 
 export interface Asker {
   /** The name without `User:`. */
   readonly user: string
+  /** The names without `Team:`. */
+  readonly teams?: readonly string[] | undefined
   /** `operations` and `allowsAny` need it as `shortAddress` returns it. */
   readonly host: string
 }
@@ -98,8 +101,16 @@ export class AclRule {
     return this.#options.superUsers?.has(`User:${user}`) === true
   }
 
-  decide({ operation, type, name, user, host }: Question): Decision {
-    const asker = { user, host: shortAddress(host) }
+  /** Whether an ACL names the user or one of the teams. `User:*` does not count. */
+  names({ user, teams = [] }: Omit<Asker, 'host'>): boolean {
+    const principals = [...(user === '*' ? [] : [`User:${user}`]), ...teams.map((team) => `Team:${team}`)]
+    return Object.keys(RESOURCE_CODES).some((type) =>
+      principals.some((principal) => this.#indexes.has(`${type} ${principal}`)),
+    )
+  }
+
+  decide({ operation, type, name, user, teams, host }: Question): Decision {
+    const asker = { user, teams, host: shortAddress(host) }
     if (this.isSuperUser(asker.user)) return { allowed: true, reason: 'super user' }
     const allowed = (this.operations(asker, type, name) & bitOf(operation)) !== 0
     const acl = this.#applying(asker, type, name).find(
@@ -140,9 +151,9 @@ export class AclRule {
     return applying
   }
 
-  #indexesOf({ user }: Asker, type: ResourceType): ByResource[] {
-    return [user, '*']
-      .map((name) => this.#indexes.get(`${type} User:${name}`))
+  #indexesOf({ user, teams = [] }: Asker, type: ResourceType): ByResource[] {
+    return [`User:${user}`, 'User:*', ...teams.map((team) => `Team:${team}`)]
+      .map((principal) => this.#indexes.get(`${type} ${principal}`))
       .filter((index) => index !== undefined)
   }
 

@@ -1,5 +1,5 @@
 /**
- * Gives each client its Access, by the ACLs in the image. Connections of one user from one address share an Access. It
+ * Gives each client its Access, by the ACLs in the image. Connections of one user without teams from one address share an Access. It
  * remembers its answers, so a repeated question costs one lookup in a map. A change of ACLs updates the rule for the
  * changed resources only, and drops all remembered answers.
  */
@@ -88,21 +88,31 @@ export class Authorizer {
     })
   }
 
-  accessOf({ user, isBroker }: Identity, clientHost: string): Access {
+  accessOf({ user, teams, isBroker }: Identity, clientHost: string): Access {
     if (this.#unsubscribe === undefined || isBroker || this.#rule.isSuperUser(user)) return FULL_ACCESS
-    const key = `${clientHost} ${user}`
-    let access = this.#shared.get(key)
-    if (access === undefined) {
-      if (this.#shared.size >= MAX_SHARED) this.#shared.clear()
-      access = new AccessByAcls(
-        { user, host: shortAddress(clientHost) },
+    const make = (): Access =>
+      new AccessByAcls(
+        { user, teams, host: shortAddress(clientHost) },
         this.#rule,
         this.#memory,
         this.#onRefusal,
       )
+    if (teams?.length) return make()
+    const key = `${clientHost} ${user}`
+    let access = this.#shared.get(key)
+    if (access === undefined) {
+      if (this.#shared.size >= MAX_SHARED) this.#shared.clear()
+      access = make()
       this.#shared.set(key, access)
     }
     return access
+  }
+
+  /** Whether an ACL names the user or one of the teams. True if ACLs do not count for the user. */
+  knows(identity: Identity): boolean {
+    return (
+      this.#unsubscribe === undefined || this.#rule.isSuperUser(identity.user) || this.#rule.names(identity)
+    )
   }
 
   close(): void {

@@ -111,6 +111,7 @@ export class Security {
         ...this.#options,
         audit,
         tokens,
+        isKnown: (identity) => this.#authorizer.knows(identity),
         decoySecret: await shareDecoySecret(this.#options),
         signal: this.#closed.signal,
       })

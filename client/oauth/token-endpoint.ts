@@ -3,6 +3,8 @@ import type { ConnectionOptions } from 'node:tls'
 
 import { call, type Reply } from '../../common/http/call.ts'
 import { KafkaError, shortened } from '../../common/protocol/errors.ts'
+import { freshTokens, type Grant } from '../../common/security/fresh-token.ts'
+import { claimsOf } from '../../common/security/token-names.ts'
 
 export interface TokenEndpoint {
   readonly url: URL
@@ -14,37 +16,16 @@ export interface TokenEndpoint {
   readonly timeoutMs?: number | undefined
 }
 
-interface Grant {
-  readonly token: string
-  readonly lifetimeMs: number
-}
-
 /** Less than the time for connecting to a broker, so that a silent provider gets the blame. */
 const TIMEOUT_MS = 8000
 const MAX_RESPONSE_BYTES = 1024 * 1024
-/** A connection logs in again after three quarters of its session. By then there must be a new token. */
-const RENEW_AFTER = 0.7
 
 /**
- * Returns a function that gives a fresh token. All its callers share one token and one request. It rejects with a retriable
+ * Returns a function that gives a valid token. Without one, it rejects with a retriable
  * KafkaError while the provider cannot be reached, and with SASL_AUTHENTICATION_FAILED if the provider refuses.
  */
 export function tokensFrom(endpoint: TokenEndpoint): () => Promise<string> {
-  let latest: Promise<string>
-  let renewAtMs = 0
-  const renew = async (): Promise<string> => {
-    const startedMs = Date.now()
-    let lifetimeMs = 0
-    renewAtMs = Infinity
-    try {
-      const grant = await askFor(endpoint)
-      lifetimeMs = grant.lifetimeMs
-      return grant.token
-    } finally {
-      renewAtMs = startedMs + lifetimeMs * RENEW_AFTER
-    }
-  }
-  return () => (Date.now() < renewAtMs ? latest : (latest = renew()))
+  return freshTokens(() => askFor(endpoint))
 }
 
 async function askFor(endpoint: TokenEndpoint): Promise<Grant> {
@@ -95,7 +76,7 @@ function post({
 
 /** A token whose lifetime is not known is used only once. */
 function lifetimeOf(token: string, fields: Readonly<Record<string, unknown>>): number {
-  const { exp } = objectIn(Buffer.from(token.split('.')[1] ?? '', 'base64url'))
+  const { exp } = claimsOf(token)
   const lifetimeMs = typeof exp === 'number' ? exp * 1000 - Date.now() : Number(fields['expires_in']) * 1000
   return lifetimeMs > 0 ? lifetimeMs : 0
 }

@@ -197,6 +197,7 @@ export class Courier {
         name: this.name,
         settings: this.#settings,
         secret: this.#secret,
+        proxy: this.#context.settings.proxy,
         signal: controller.signal,
       }
       await Promise.race([send(to), aborted])

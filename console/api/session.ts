@@ -20,6 +20,15 @@ export interface Session {
   readonly visitor: { readonly name: string; readonly role: Role } | null
   /** What the login form asks for: a Kafka user, an account, or nothing, because only a link lets a visitor in. */
   readonly login: 'kafka' | 'account' | 'link'
+  /** Set if the console offers single sign-on. */
+  readonly signOn?: {
+    /** Where the page must be for it. */
+    readonly pageUrl: string
+    /** The browser has a valid session, but this console has no token for it. */
+    readonly isLost?: true
+    /** Only after a logout: the provider's own. */
+    readonly logOutUrl?: string
+  }
   /** Who the visitor is for Kafka. A visitor who came by a link has none at first, and needs one for messages and changes. */
   readonly kafkaUser: string | null
   readonly needsKafkaUser: boolean
@@ -30,6 +39,9 @@ export interface Session {
   /** Null while the session is read-only. */
   readonly changesUntilMs: number | null
 }
+
+/** The browser navigates to `api/sign-on?view=/topics`. */
+export const SIGN_ON = 'sign-on'
 
 export const getSession = call<NoInput, Session>('session.get', 'view')
 /** A link is `…/#link=TOKEN`, so that no log has the token. */

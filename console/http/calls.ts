@@ -13,6 +13,7 @@ import type { AuditLog } from '../visitors/audit-log.ts'
 import { type KafkaLogin, VISITOR_TIMEOUT } from '../visitors/kafka-login.ts'
 import { refusalOf } from '../visitors/permission.ts'
 import type { Sessions, Visitor } from '../visitors/sessions.ts'
+import { actsAsKafkaUser } from '../visitors/ticket.ts'
 import { attachment, sendFailure, sendJson, sendPieces } from './answers.ts'
 import { type DownloadedFile, type Handler, Refusal, type Sight, type Visit, WHOLE_SIGHT } from './handler.ts'
 import { checkInput } from './input.ts'
@@ -25,6 +26,8 @@ const ONLY_CLUSTER: Sight = { ...NOTHING, cluster: true }
 export interface Asking {
   /** Undefined if the visitor must log in. */
   readonly visitor: Visitor | undefined
+  /** The session's cookie, if the browser has sent one. */
+  readonly cookie?: string | undefined
   readonly address: string
   /** The address, and what a proxy says of the browser. */
   readonly from: string
@@ -124,6 +127,7 @@ export class Calls {
       signal,
       cluster: () => client().cluster,
       clientProperties: () => client().properties,
+      token: visitor.kafka?.token,
       sight: () => sightOf(visitor),
       audit,
     }
@@ -159,7 +163,7 @@ export class Calls {
 /** A visitor who came by a link is root on the nodes, and sees what the watcher sees. */
 export async function sightOf({ ticket, kafka, describedCluster }: Visitor): Promise<Sight> {
   if (ticket.by === 'outage') return describedCluster ? ONLY_CLUSTER : NOTHING
-  return ticket.by === 'kafka' ? kafka!.sight() : WHOLE_SIGHT
+  return actsAsKafkaUser(ticket) ? kafka!.sight() : WHOLE_SIGHT
 }
 
 function whoIs({ ticket, kafka }: Visitor): string {

@@ -14,6 +14,8 @@ export interface Visit {
   cluster(): Cluster
   /** Java's settings of that client, with its login, for another process. */
   clientProperties(): Readonly<Record<string, string>>
+  /** The present token of a visitor with single sign-on, whose settings have no login. */
+  readonly token?: (() => Promise<string>) | undefined
   /** What the visitor may describe. The object is the same until the rights change, so it can be the key of a cache. */
   sight(): Promise<Sight>
   /** Adds to the call's line in the audit log. The server writes that line for each call that changes something, reads messages or is refused. */

@@ -17,6 +17,7 @@ import { checkHost, checkOrigin, HEADERS, parseJson, readJson } from './guards.t
 import { type Handler, Refusal } from './handler.ts'
 import { PAGE_FILES, pageFile } from './page-files.ts'
 import { sessionCalls } from './session-calls.ts'
+import { signOnRoutes } from './sign-on-routes.ts'
 
 /** A change may bring a record, or a plan for all partitions. */
 const MOST_BYTES = { session: 16 * 2 ** 10, view: 2 * 2 ** 20, change: 16 * 2 ** 20 }
@@ -48,14 +49,21 @@ export function pageRoutes(context: Context, offer: Offer): RequestListener {
   ): Promise<Omit<Asking, 'input'>> {
     const { headers, socket } = request
     const address = socket.remoteAddress?.replace(/^::ffff:/, '') ?? ''
+    const ticket = parseCookies(headers.cookie ?? '', cookie)[cookie]
     const visitor = await offer.sessions.identify({
-      cookie: parseCookies(headers.cookie ?? '', cookie)[cookie],
+      cookie: ticket,
       // A proxy may pass on a token of its own, which has another number of dots.
       bearer: /^Bearer ([\w-]+\.[\w-]+)$/i.exec(headers.authorization ?? '')?.[1],
       address,
     })
     const claimed = headers['x-forwarded-for']
-    return { visitor, address, from: claimed ? `${address} (for ${String(claimed)})` : address, response }
+    return {
+      visitor,
+      cookie: ticket,
+      address,
+      from: claimed ? `${address} (for ${String(claimed)})` : address,
+      response,
+    }
   }
 
   const app = appOf(context, offer, ['/health', `${path}health`])
@@ -75,6 +83,10 @@ export function pageRoutes(context: Context, offer: Offer): RequestListener {
       )
     return sent(sendText(outgoing, METRICS_TYPE, offer.metrics()))
   })
+
+  const { signOn } = offer.sessions
+  for (const [name, navigate] of signOn ? signOnRoutes(context, offer, signOn) : [])
+    app.get(`${path}api/${name}`, ({ env }) => sent(askingOf(env.incoming, env.outgoing).then(navigate)))
 
   app.on(['GET', 'POST'], `${path}api/:name`, async (c) => {
     const { incoming, outgoing } = c.env

@@ -3,7 +3,7 @@ import type { SchemaObject } from 'ajv'
 import type { TLSSocket } from 'node:tls'
 
 import { RIGHTS } from '../api/rights.ts'
-import { allowChanges, getSession, logIn, logOut } from '../api/session.ts'
+import { allowChanges, getSession, logIn, logOut, type Session } from '../api/session.ts'
 import type { Context } from '../parts.ts'
 import type { AuditLog } from '../visitors/audit-log.ts'
 import { sessionOf } from '../visitors/permission.ts'
@@ -60,6 +60,11 @@ export function sessionCalls(
     },
   }
 
+  function sessionWith(visitor: Visitor | undefined, more: Partial<Session['signOn']>): Session {
+    const session = sessionOf(context, visitor)
+    return session.signOn ? { ...session, signOn: { ...session.signOn, ...more } } : session
+  }
+
   async function answer(action: string, call: SessionCall, asking: Asking): Promise<void> {
     const { address, from, response } = asking
     let who = asking.visitor?.ticket.who ?? '(not logged in)'
@@ -84,7 +89,9 @@ export function sessionCalls(
       // A command has no cookie: its token ends soon, and a cookie would last for hours.
       if (ticket?.by !== 'command') response.setHeader('Set-Cookie', cookieOf(context, ticket, asking))
       const visitor: Visitor | undefined = ticket ? sessions.visitorOf(ticket) : sessions.anonymous(address)
-      await sendJson(response, sessionOf(context, visitor))
+      const leaves = ticket === undefined && asking.visitor?.ticket.by === 'sign-on'
+      const logOutUrl = leaves && (await sessions.signOn?.provider.logOutUrl())
+      await sendJson(response, sessionWith(visitor, logOutUrl ? { logOutUrl } : {}))
     } catch (error) {
       const failure = failureOf(context, error, action)
       // A stranger can cause these lines. They count as refusals, because the log limits refusals.
@@ -95,7 +102,11 @@ export function sessionCalls(
   }
 
   return new Map([
-    [getSession.name, ({ visitor, response }: Asking) => sendJson(response, sessionOf(context, visitor))],
+    [
+      getSession.name,
+      ({ visitor, cookie, response }: Asking) =>
+        sendJson(response, sessionWith(visitor, sessions.isLost(cookie) ? { isLost: true } : {})),
+    ],
     ...Object.entries(calls).map(
       ([name, call]) => [name, (asking: Asking) => answer(name, call, asking)] as const,
     ),
@@ -109,8 +120,15 @@ function changesSession(before: Ticket | undefined, after: Ticket | undefined, a
 }
 
 /** The cookie has no Path. The browser then takes the folder of the call as it sees it, which is right behind any proxy. */
-function cookieOf({ secrets, settings }: Context, ticket: Ticket | undefined, { response }: Asking): string {
-  const isSecure = settings.web.tls !== undefined || response.req.headers.origin?.startsWith('https:')
+export function cookieOf(
+  { secrets, settings }: Context,
+  ticket: Ticket | undefined,
+  { response }: Pick<Asking, 'response'>,
+): string {
+  // The navigation from an identity provider has no Origin.
+  const origin =
+    response.req.headers.origin ?? (ticket?.by === 'sign-on' ? settings.web.publicUrl : undefined)
+  const isSecure = settings.web.tls !== undefined || origin?.startsWith('https:')
   return [
     `${cookieName(secrets.key)}=${ticket ? signTicket(secrets.key, ticket) : ''}`,
     'HttpOnly',

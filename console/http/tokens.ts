@@ -20,3 +20,12 @@ export function readToken(key: string, text: string, use: Token['use'], nowMs: n
   const token = readSigned(key, 'token', text) as Token | undefined
   return token?.use === use && nowMs <= token.untilMs ? token : undefined
 }
+
+/** A link that only shows why single sign-on has failed. The signature keeps other sites from putting their words on the page. */
+export function signRefusal(key: string, message: string): string {
+  return signed(key, 'refusal', { message })
+}
+
+export function readRefusal(key: string, text: string): string | undefined {
+  return (readSigned(key, 'refusal', text) as { message: string } | undefined)?.message
+}

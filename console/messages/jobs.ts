@@ -80,7 +80,11 @@ export const BOUNDS: Bounds = {
 }
 
 /** The first order with `job` also asks for the first item. */
-export type Order = { readonly id: number } & ({ readonly job: Job } | { readonly step: 'next' | 'cancel' })
+/** `token` is the present one of a visitor with single sign-on. */
+export type Order = { readonly id: number; readonly token?: string | undefined } & (
+  | { readonly job: Job }
+  | { readonly step: 'next' | 'cancel' }
+)
 
 /** `fault` is the stack of an error that nobody expected. */
 export type Answer = { readonly id: number } & (

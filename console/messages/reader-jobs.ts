@@ -31,7 +31,7 @@ export class ReaderJobs {
   async *run<Kind extends keyof Jobs>(
     kind: Kind,
     input: Jobs[Kind]['input'],
-    visit: Pick<Visit, 'signal' | 'clientProperties'>,
+    visit: Pick<Visit, 'signal' | 'clientProperties' | 'token'>,
   ): AsyncGenerator<Jobs[Kind]['item'], void> {
     const { clock } = this.#around
     const bounds = this.#bounds
@@ -54,6 +54,8 @@ export class ReaderJobs {
       const reader = this.#use(over.signal)
       over.signal.addEventListener('abort', () => reader.cancel(id, over.signal.reason))
       for (let order: Order = { id, job }; ; order = { id, step: 'next' }) {
+        // A tail outlasts a token.
+        const token = await visit.token?.()
         over.signal.throwIfAborted()
         unlessSoon(() =>
           reader.kill(
@@ -63,7 +65,7 @@ export class ReaderJobs {
             ),
           ),
         )
-        const { done, value } = await reader.ask(order)
+        const { done, value } = await reader.ask({ ...order, token })
         if (done === true) return
         unlessSoon(() =>
           over.abort(new Refusal('busy', `The browser has taken no records for ${seconds} s. Try again.`)),

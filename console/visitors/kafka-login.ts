@@ -1,4 +1,4 @@
-/** A visitor who is logged in to Kafka: a client of their own, and what Kafka lets them describe. The password is only in this object. */
+/** A visitor who is logged in to Kafka: a client of their own, and what Kafka lets them describe. The password or token is only in this object. */
 import { listGroups } from '../../client/admin/groups.ts'
 import { Cluster, type ClusterOptions } from '../../client/cluster.ts'
 import { checked } from '../../client/errors.ts'
@@ -36,8 +36,10 @@ interface Around extends Pick<Context, 'settings' | 'clock'> {
 export class KafkaLogin {
   readonly user: string
   readonly properties: Readonly<Record<string, string>>
+  /** Set if the visitor logs in with tokens. `properties` then have no login. */
+  readonly token: (() => Promise<string>) | undefined
   readonly cluster: Cluster
-  /** Resolves when Kafka no longer accepts the user and the password. */
+  /** Resolves when Kafka no longer accepts the user and the password, or there is no valid token. */
   readonly revoked: Promise<void>
   readonly #revoke: () => void
   readonly #around: Around
@@ -52,7 +54,7 @@ export class KafkaLogin {
   /** Undefined if the user or the password is wrong. Rejects with a KafkaError if the cluster does not answer. */
   static async open(around: Around, user: string, password: string): Promise<KafkaLogin | undefined> {
     for (const mechanism of MECHANISMS) {
-      const properties = await propertiesOf(around.settings.kafka, mechanism, user, password)
+      const properties = withPassword(await withoutLogin(around.settings.kafka), mechanism, user, password)
       const options = await clusterOptionsOf(new ClientProperties(properties), {})
       const login = new KafkaLogin(around, user, properties, options)
       try {
@@ -65,12 +67,35 @@ export class KafkaLogin {
     return undefined
   }
 
+  /** Rejects with a KafkaError if the brokers refuse the token, or fail although there is no outage. */
+  static async withToken(
+    around: Around,
+    user: string,
+    token: () => Promise<string>,
+    isOutage: () => boolean,
+  ): Promise<KafkaLogin> {
+    const properties = await withoutLogin(around.settings.kafka)
+    const options = {
+      ...(await clusterOptionsOf(new ClientProperties(properties), {})),
+      login: bearer(token),
+    }
+    const login = new KafkaLogin(around, user, properties, options, token)
+    await login.#look().catch((error: unknown) => {
+      if (isRefusedLogin(error) || !isOutage()) throw error
+      // The provider has vouched for the visitor, who may need to see which nodes are down.
+      login.#rights = { ...login.#rights, describesCluster: true }
+    })
+    return login
+  }
+
   private constructor(
     around: Around,
     user: string,
     properties: Record<string, string>,
     options: ClusterOptions,
+    token?: () => Promise<string>,
   ) {
+    this.token = token
     this.user = user
     this.properties = properties
     this.cluster = new Cluster({ ...VISITOR_TIMEOUT, ...options })
@@ -92,6 +117,7 @@ export class KafkaLogin {
 
   /** Keeps the rights recent. It never rejects. */
   async review(): Promise<void> {
+    if ((await this.token?.().catch(() => null)) === null) return this.#revoke()
     const ageMs = this.#around.clock.monotonicMs() - this.#lookedMs
     if (ageMs >= STALE_MS) await this.#refresh()
     else if (ageMs >= FRESH_MS) void this.#refresh()
@@ -207,21 +233,31 @@ export function isRefusedLogin(error: unknown): boolean {
  * The watcher's settings without its login and its certificate. `config.providers` goes too: with it, a password such as
  * `${file:…}` would read a file.
  */
-async function propertiesOf(
-  watcher: Readonly<Record<string, string>>,
+async function withoutLogin(watcher: Readonly<Record<string, string>>): Promise<Record<string, string>> {
+  const resolved = await new ClientProperties(watcher).resolve(process.env)
+  const kept = Object.keys(watcher).filter((key) => !/^(sasl\.|ssl\.key|config\.providers)/.test(key))
+  return {
+    ...Object.fromEntries(kept.map((key) => [key, resolved.text(key)!])),
+    'security.protocol': /SSL$/i.test(resolved.text('security.protocol') ?? '') ? 'SSL' : 'PLAINTEXT',
+  }
+}
+
+function withPassword(
+  properties: Readonly<Record<string, string>>,
   mechanism: string,
   user: string,
   password: string,
-): Promise<Record<string, string>> {
-  const resolved = await new ClientProperties(watcher).resolve(process.env)
-  const kept = Object.keys(watcher).filter((key) => !/^(sasl\.|ssl\.key|config\.providers)/.test(key))
-  const hasTls = /SSL$/i.test(resolved.text('security.protocol') ?? '')
+): Record<string, string> {
   return {
-    ...Object.fromEntries(kept.map((key) => [key, resolved.text(key)!])),
-    'security.protocol': hasTls ? 'SASL_SSL' : 'SASL_PLAINTEXT',
+    ...properties,
+    'security.protocol': `SASL_${properties['security.protocol']}`,
     'sasl.mechanism': mechanism,
     'sasl.jaas.config': `org.apache.kafka.common.security.scram.ScramLoginModule required username=${quoted(user)} password=${quoted(password)};`,
   }
+}
+
+function bearer(token: () => Promise<string>): NonNullable<ClusterOptions['login']> {
+  return async () => ({ mechanism: 'OAUTHBEARER', token: await token() })
 }
 
 function quoted(text: string): string {

@@ -34,6 +34,7 @@ export function sessionOf(rules: Rules, visitor: Visitor | undefined): Session {
     consumer: asTyped('bin/kafka-console-consumer.sh'),
     visitor: visitor ? { name: visitor.ticket.who, role: visitor.role } : null,
     login: visitorsLogIn ? 'kafka' : web.accounts.length > 0 ? 'account' : 'link',
+    ...(visitorsLogIn && web.signOn && { signOn: { pageUrl: web.publicUrl! } }),
     kafkaUser: visitor?.kafka?.user ?? null,
     needsKafkaUser: visitorsLogIn && visitor?.kafka === undefined,
     ...(visitor?.ticket.by === 'outage' && { isOutage: true }),

@@ -6,15 +6,17 @@ import { repeat } from '../../common/runtime/repeat.ts'
 import type { Role } from '../api/rights.ts'
 import { Refusal } from '../http/handler.ts'
 import { isPassword } from '../http/passwords.ts'
-import { readToken } from '../http/tokens.ts'
+import { readRefusal, readToken } from '../http/tokens.ts'
 import type { Changing, Context, Neighbours } from '../parts.ts'
 import type { Picture } from '../picture/picture.ts'
 import { isLoopback } from '../../common/runtime/loopback.ts'
-import { KafkaLogin } from './kafka-login.ts'
+import type { SignedOn } from './identity-provider.ts'
+import { isRefusedLogin, KafkaLogin } from './kafka-login.ts'
 import { KnownLogins } from './known-logins.ts'
 import { Quota } from './quota.ts'
+import { SignOn } from './sign-on.ts'
 import { Spent } from './spent.ts'
-import { readTicket, stampOf, type Ticket } from './ticket.ts'
+import { actsAsKafkaUser, readTicket, stampOf, type Ticket } from './ticket.ts'
 
 const SESSION_MS = 12 * 3_600_000
 const REVIEW_MS = 5000
@@ -43,6 +45,8 @@ export interface Proof {
 }
 
 export class Sessions {
+  /** Set if the console offers single sign-on. */
+  readonly signOn: SignOn | undefined
   readonly #context: Context
   readonly #picture: Changing<Picture>
   readonly #spent: Spent
@@ -61,6 +65,8 @@ export class Sessions {
     this.#picture = picture
     this.#spent = new Spent(context, neighbours)
     this.#known = context.settings.visitorsLogIn ? new KnownLogins(context, picture, neighbours) : undefined
+    const { visitorsLogIn, web } = context.settings
+    this.signOn = visitorsLogIn && web.signOn ? new SignOn(context, web.signOn) : undefined
     this.#triesForName = new Quota(context.clock, MOST_TRIES_FOR_NAME)
     this.#tries = new Quota(context.clock, MOST_TRIES)
     this.#stopReviews = repeat(
@@ -80,6 +86,12 @@ export class Sessions {
     return this.visitorOf(ticket) ?? this.anonymous(address)
   }
 
+  /** Whether the cookie is that of a single sign-on whose tokens are gone: after a restart, on another node, or at their end. */
+  isLost(cookie: string | undefined): boolean {
+    const ticket = readTicket(this.#context.secrets.key, cookie ?? '', this.#context.clock.now())
+    return ticket?.by === 'sign-on' && !this.#spent.has(ticket.id) && !this.#logins.has(ticket.id)
+  }
+
   /** The visitor who has not logged in, if the settings have a role for one. */
   anonymous(address: string): Visitor | undefined {
     return this.visitorOf({ ...this.#ticket('anonymous', 'anonymous'), id: `anonymous ${address}` })
@@ -90,12 +102,14 @@ export class Sessions {
     const entry = this.#logins.get(ticket.id)
     if (entry !== undefined && this.#logins.delete(ticket.id)) this.#logins.set(ticket.id, entry)
     const role = this.#roleOf(ticket)
-    if (role === undefined || (ticket.by === 'kafka' && entry === undefined)) return undefined
+    if (role === undefined || (actsAsKafkaUser(ticket) && entry === undefined)) return undefined
     const known = ticket.by === 'outage' && this.#known?.of(ticket.who)
     return { ticket, role, kafka: entry?.login, ...(known && { describedCluster: known.describesCluster }) }
   }
 
   logInByLink(link: string): Ticket {
+    const refusal = readRefusal(this.#context.secrets.key, link)
+    if (refusal !== undefined) throw new Refusal('login', refusal)
     const token = readToken(this.#context.secrets.key, link, 'link', this.#context.clock.now())
     if (token === undefined || this.#spent.has(link))
       throw new Refusal(
@@ -139,6 +153,23 @@ export class Sessions {
     }
   }
 
+  /** `finish` gets the visitor's tokens from the identity provider. */
+  async signOnWith(finish: () => Promise<SignedOn>): Promise<Ticket> {
+    if (this.#checks >= MOST_CHECKS) throw new Refusal('busy', 'Too many logins at once. Try again.')
+    this.#checks += 1
+    try {
+      const { user, teams, token } = this.signOn!.personOf(await finish())
+      const around = { ...this.#context, picture: this.#picture }
+      const login = await KafkaLogin.withToken(around, user, token, () => this.#known!.isOutage)
+      return this.#keep({ ...this.#ticket('sign-on', user), teams }, login)
+    } catch (error) {
+      if (!isRefusedLogin(error)) throw error
+      throw new Refusal('login', `The brokers have refused your token. ${(error as KafkaError).text}`)
+    } finally {
+      this.#checks -= 1
+    }
+  }
+
   logOut({ id, by, untilMs }: Ticket): void {
     if (by === 'anonymous' || by === 'command') return
     this.#spent.add('session', id, untilMs)
@@ -177,10 +208,11 @@ export class Sessions {
     return { id: randomBytes(12).toString('base64url'), who, by, untilMs, changesUntilMs: 0 }
   }
 
-  #roleOf({ by, who, stamp }: Ticket): Role | undefined {
+  #roleOf({ by, who, stamp, teams }: Ticket): Role | undefined {
     const { web, visitorsLogIn } = this.#context.settings
     if (by === 'link' || by === 'command') return 'administrator'
     if (by === 'anonymous') return web.anonymous
+    if (by === 'sign-on') return this.signOn?.roleOf(who, teams)
     const role = web.accounts.find(({ name }) => name === who)?.role
     // Without accounts, Kafka's ACLs alone decide for the people who can reach this machine's loopback.
     const ofKafkaUser = web.accounts.length === 0 && isLoopback(web.host) ? 'administrator' : role
@@ -234,7 +266,11 @@ export class Sessions {
     if (login === undefined || this.#roleOf(ticket) === undefined) return undefined
     if (this.#roleOf({ ...ticket, by: 'kafka', who: user })) await this.#known?.remember(login, password)
     if (present?.kafka !== undefined) this.#end(present.ticket.id)
-    const ofUser = [...this.#logins].filter(([, entry]) => entry.login.user === user)
+    return this.#keep(ticket, login)
+  }
+
+  #keep(ticket: Ticket, login: KafkaLogin): Ticket {
+    const ofUser = [...this.#logins].filter(([, entry]) => entry.login.user === login.user)
     if (ofUser.length >= MOST_LOGINS_OF_USER) this.#end(ofUser[0]![0])
     if (this.#logins.size >= MOST_LOGINS) this.#end(this.#logins.keys().next().value!)
     this.#logins.set(ticket.id, { login, untilMs: ticket.untilMs })
@@ -242,7 +278,7 @@ export class Sessions {
     return ticket
   }
 
-  /** Forgets the session's password, and ends its open calls. */
+  /** Forgets the session's password or tokens, and ends its open calls. */
   #end(id: string): void {
     for (const [call, ticket] of this.#calls)
       if (ticket.id === id) call.abort(new Refusal('login', 'Your session has ended. Log in again.'))

@@ -5,11 +5,18 @@ export interface Ticket {
   readonly id: string
   readonly who: string
   /** How the visitor has got in. The role follows from this and from the settings of today. */
-  readonly by: 'anonymous' | 'link' | 'command' | 'account' | 'kafka' | 'outage'
+  readonly by: 'anonymous' | 'link' | 'command' | 'account' | 'kafka' | 'outage' | 'sign-on'
   readonly untilMs: number
   readonly changesUntilMs: number
   /** Only `account` and `outage` have a stamp. A new password changes the stamp, and so ends the sessions. */
   readonly stamp?: string
+  /** Only for `sign-on`: the visitor's teams that have a role. */
+  readonly teams?: readonly string[]
+}
+
+/** Such a session needs a Kafka login, and sees only what that user may. */
+export function actsAsKafkaUser({ by }: Ticket): boolean {
+  return by === 'kafka' || by === 'sign-on'
 }
 
 export function signTicket(key: string, ticket: Ticket): string {

@@ -16,9 +16,6 @@ export interface ValueChange {
 export function valuesOf(file: ClusterFile): Values {
   const { release, security, listeners, oauth, topics, kafkaUser, broker, quorum, ui } = file
   const nodes = file.nodes.map(({ id, sshAddress: _ssh, hostKeys: _keys, ...node }) => [id, node] as const)
-  const users = Object.entries(file.users ?? {}).map(
-    ([name, user]) => [name, JSON.stringify(user, Object.keys(user).toSorted())] as const,
-  )
   const wanted = {
     release,
     security,
@@ -26,7 +23,9 @@ export function valuesOf(file: ClusterFile): Values {
     listeners,
     oauth,
     tls: file.tls && 'your own certificate',
-    users: Object.fromEntries(users),
+    users: byName(file.users),
+    teams: byName(file.teams),
+    proxy: file.proxy,
     topics,
     ...Object.fromEntries(Object.entries(file).filter(([key]) => COMPANIONS.some(({ keys }) => key in keys))),
     ui: ui && { ...ui, tls: ui.tls && 'your own certificate' },
@@ -69,6 +68,16 @@ export function withChanges(values: Values, changes: readonly ValueChange[]): Va
 
 export function valueText(value: string | null | undefined): string {
   return value ?? '(not set)'
+}
+
+/** Each entry is one value. */
+function byName(entries: Readonly<Record<string, object>> = {}): Values {
+  return Object.fromEntries(
+    Object.entries(entries).map(([name, entry]) => [
+      name,
+      JSON.stringify(entry, Object.keys(entry).toSorted()),
+    ]),
+  )
 }
 
 function leavesOf(key: string, value: unknown): [string, string][] {

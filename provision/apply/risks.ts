@@ -42,7 +42,7 @@ export function wholeFile({ topics }: Pick<ClusterFile, 'topics'>): Reach {
 export function risksOf(
   hosts: readonly PlannedHost[],
   look: ClusterLook,
-  file: Pick<ClusterFile, 'topics' | 'users'>,
+  file: Pick<ClusterFile, 'topics' | 'users' | 'teams'>,
   back?: ReleaseChange,
 ): Risk[] {
   if (look.view === undefined) return []
@@ -152,13 +152,20 @@ function weakeningsOn(
 }
 
 /** Rights for some topics are routine. Rights for everything are not. */
-function risksOfAccess({ changes }: ClusterLook, { users = {} }: Pick<ClusterFile, 'users'>): Risk[] {
+function risksOfAccess(
+  { changes }: ClusterLook,
+  { users = {}, teams = {} }: Pick<ClusterFile, 'users' | 'teams'>,
+): Risk[] {
   const texts = changes.flatMap(({ step, pending: { kind, name, before, after, done } }) => {
     if (after === null) return []
     if (name === sudoersFile(USER) && before === null)
       return [`the user ${USER} can become root without a password`]
     if (kind !== 'acl') return []
-    const { admin = false, read = [], write = [] } = users[name.replace(/^User:/, '')] ?? {}
+    const {
+      admin = false,
+      read = [],
+      write = [],
+    } = (name.startsWith('Team:') ? teams : users)[name.replace(/^(User|Team):/, '')] ?? {}
     if (step === 'anonymous') return [done]
     if (admin) return [`${name} gets all permissions`]
     return [...read, ...write].includes('*') ? [`${name} gets permissions for all topics: ${after}`] : []

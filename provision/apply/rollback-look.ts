@@ -1,4 +1,5 @@
 /** Finds what a rollback would do. It changes nothing: the preview ends here. */
+import { ISSUERS_SETTING } from '../../broker/security/sasl/issuers.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { COMPANIONS, COMPANION_NAMES, type Listed } from '../cluster-file/companions/list.ts'
 import { addedMetricsPort } from '../cluster-file/console.ts'
@@ -26,6 +27,7 @@ import { refuseMirroredTopics } from '../steps/kept-mirror.ts'
 import { refuseStrandedReplicas } from '../steps/kept-processes.ts'
 import { lostServicesText, servicesInUse } from '../steps/kept-services.ts'
 import { ignoredKeys, keysKnownTo } from '../steps/kept-settings.ts'
+import { lacksSignOn } from '../steps/kept-sign-on.ts'
 import { refuseUnknownTiering } from '../steps/kept-tiering.ts'
 import { refuseUnknownTopicKeys } from '../steps/kept-topic-keys.ts'
 import { lookAtRelease, switchTo } from '../steps/release.ts'
@@ -114,7 +116,11 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
   await refuseStrandedReplicas(holder, release, places, view?.image)
   await refuseUnknownTopicKeys(holder, release, view?.image)
   await refuseUnknownTiering(holder, release, view?.image, await tieredOn(nodes))
-  const lacks = await lackedBy(filesOfRelease(holder.host, release), COMPANION_NAMES)
+  const lacks = await lackedBy(filesOfRelease(holder.host, release), [...COMPANION_NAMES, 'sign-on', 'proxy'])
+  if (lacks.includes('sign-on') && present.some((settings) => settings.has(ISSUERS_SETTING)))
+    throw lacksSignOn(release)
+  if (lacks.includes('proxy') && file?.proxy !== undefined)
+    remarks.push(`release ${release} does not use the proxy, so alerts and logins with oauth may fail`)
   const lostServices = await servicesInUse(
     nodes,
     COMPANIONS.filter(({ name }) => lacks.includes(name)),

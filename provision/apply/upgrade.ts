@@ -52,7 +52,7 @@ export function upgradeHosts(
       const look = await lookAtAll(hosts, settingsOf(target), roll)
       if (look.view !== undefined && look.changes.some(isOfRelease))
         await backUpBefore(nodes, options.progress)
-      run.applies(below('broker', 'quorum', 'listeners', 'oauth', 'security'))
+      run.applies(below('broker', 'quorum', 'listeners', 'oauth', 'proxy', 'security'))
       const edits = look.changes.some(isSetting) ? await editsOf(nodes, target) : []
       const upgraded = await upgradeTo(hosts, look, roll, { file: settingsOf(target), edits })
       const ofCompanions = await refreshCompanions(nodes, target, roll, { installs: true })

@@ -42,6 +42,7 @@ export async function wantedSecurity(
     mode,
     logins: Object.fromEntries(logins),
     oauth: file.oauth,
+    proxy: file.proxy,
     // Only the hosts keep the secret, so every control machine plans the same one.
     tokenSecret: found.map((one) => one.get(TOKEN_SECRET)).find(Boolean) ?? randomBytes(32).toString('hex'),
     files: {

@@ -6,6 +6,7 @@
 import { readFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
+import type { ProxySettings } from '../../common/http/proxy.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import type { AlertSettings } from '../../console/alerts/settings.ts'
 import type { ConnectSettings, WrittenKeys } from './connectors.ts'
@@ -14,14 +15,8 @@ import { ruleMistakes } from './rules.ts'
 import { schemaMistakes } from './schema.ts'
 import { environmentsOf, inEnvironment } from './environments.ts'
 import type { ListenerPlace, ListenerSettings } from './listeners.ts'
-import type {
-  OauthSettings,
-  SecurityMode,
-  TlsFiles,
-  TopicSettings,
-  UserSettings,
-  UsersFile,
-} from './security.ts'
+import type { SecurityMode, TlsFiles, TopicSettings, UserSettings, UsersFile } from './security.ts'
+import type { Oauth, TeamSettings } from './oauth.ts'
 import { parseYaml, type Mistake, type YamlSource } from './yaml-source.ts'
 import { withPrefix, type BucketSettings } from './bucket.ts'
 import type { SchemasSettings } from './companions/schemas.ts'
@@ -43,7 +38,9 @@ export interface ClusterFile {
   readonly security?: SecurityMode
   readonly users?: Readonly<Record<string, UserSettings>>
   readonly topics?: Readonly<Record<string, TopicSettings>>
-  readonly oauth?: OauthSettings
+  readonly oauth?: Oauth
+  readonly teams?: Readonly<Record<string, TeamSettings>>
+  readonly proxy?: ProxySettings
   readonly tls?: TlsFiles
   readonly ssh: {
     /** By default, user, port and identity file come from ~/.ssh/config. */
@@ -208,7 +205,7 @@ const ANY_ISSUER = { issuer: 'any', audience: 'any', jwksUrl: 'https://login.exa
 
 /** Reads the users.yaml of the cluster on this machine. Throws ClusterFileError. */
 export function parseUsersFile(text: string, file: string): UsersFile {
-  return { ...partOf(text, file, ['users', 'topics', 'oauth']), path: file }
+  return { ...partOf(text, file, ['users', 'topics', 'oauth', 'teams']), path: file }
 }
 
 /** Reads the alerts.yaml of the cluster on this machine, which has only the key `alerts`. Throws ClusterFileError. */

@@ -6,6 +6,8 @@ import { partsOf } from '../operator/host-and-port.ts'
 import { cidrProblem, isAnywhere } from './cidr.ts'
 import type { Checked } from './cluster-file.ts'
 import { RESERVED_PORTS, metricsPortOf } from './listeners.ts'
+import { issuerOf, signOnOf } from './oauth.ts'
+import { PLAIN_NAME } from './security.ts'
 import type { ValuePath } from './yaml-source.ts'
 import { CONSOLE_PROGRAM } from '../commands/host-layout.ts'
 import { companion, type Report } from './companions/companion.ts'
@@ -56,7 +58,7 @@ export const CONSOLE = companion({
   restart: 'at once',
   state: 'disposable',
   inBundle: ['log', 'settings'],
-  secrets: { channels: 'alert-secret', passwordHashes: 'ui-password' },
+  secrets: { channels: 'alert-secret', passwordHashes: 'ui-password', clientSecrets: 'sso-secret' },
   hasOwnFindings: true,
   wished: ({ ui }): object | undefined => (ui?.enabled === false ? undefined : {}),
   memoryMiB: () => 512,
@@ -134,7 +136,8 @@ export function checkConsole(file: Checked, report: Report): void {
   checkMonitoring(file, report)
 }
 
-function checkPage({ ui = {}, users = {} }: Checked, report: Report): void {
+function checkPage(file: Checked, report: Report): void {
+  const { ui = {}, users = {}, oauth } = file
   const { listen, from = [], url, tls, accounts = {}, anonymous } = ui
   const { port } = partsOf(listen ?? '')
   if (port !== undefined && (port < 1024 || port > 65_535))
@@ -143,7 +146,7 @@ function checkPage({ ui = {}, users = {} }: Checked, report: Report): void {
       `the port must be 1024 to 65535, not ${port}, because the console does not run as root`,
     )
   const isOpen = isBeyondLoopback(ui)
-  if (isOpen && Object.keys(accounts).length === 0 && anonymous === undefined) {
+  if (isOpen && Object.keys(accounts).length === 0 && anonymous === undefined && !signOnOf(file)) {
     report(
       ['ui', 'listen'],
       `${listen} opens the web UI to other machines, but nobody may log in. Add accounts: { NAME: viewer }, or let everybody look with anonymous: viewer`,
@@ -167,9 +170,15 @@ function checkPage({ ui = {}, users = {} }: Checked, report: Report): void {
       report(['ui', 'tls', key], 'must be the path of a PEM file, not its content')
   }
   for (const name of Object.keys(accounts)) {
+    if (issuerOf(name, oauth)?.ui !== undefined) continue
     const login = (Object.hasOwn(users, name) && users[name]!.login) || 'password'
     if (name === CONSOLE_USER)
       report(['ui', 'accounts', name], 'the console logs in with this name; take another')
+    else if (!PLAIN_NAME.test(name))
+      report(
+        ['ui', 'accounts', name],
+        "an account's name has at most 64 letters, digits and . _ @ -, unless it begins with the prefix of single sign-on",
+      )
     else if (login !== 'password')
       report(['ui', 'accounts', name], `the user logs in by ${login}, but the web UI asks for a password`)
   }

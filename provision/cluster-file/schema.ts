@@ -38,6 +38,8 @@ function validatorFor(document: unknown): ValidateFunction {
   const environments = (document as Mapping | null)?.['environments'] ?? {}
   for (const part of [document, ...Object.values(environments)])
     for (const key of Object.keys(part ?? {})) usedKeys.add(key)
+  // A team has the permissions of a user.
+  if (usedKeys.has('teams')) usedKeys.add('users')
   if (validator === undefined || usedKeys.size > before) {
     const properties = Object.entries(schema.properties!).map(([key, part]) => [
       key,
@@ -101,6 +103,10 @@ function unknownKey(path: ValuePath, parent: ObjectSchema): string {
   // Without a space after the colon, the password is a part of the key.
   if (path[0] === 'users' && /^(pass|pwd|secret)/i.test(String(path[2])))
     return `${pathText(path.slice(0, 2))}: ${NO_PASSWORDS}`
+  if (path[0] === 'oauth' && /^(prefix|userClaim|teamsClaim|ui)$/.test(String(path[1])))
+    return `${pathText(path)}: needs oauth as a list. Begin the entry with "- issuer:"`
+  if (path[0] === 'oauth' && /secret/i.test(String(path.at(-1))))
+    return `${pathText(path)}: secrets do not belong in this file. Remove it, and run: npm run provision -- sso-secret`
   const slip = slipIn(String(path.at(-1)))?.message ?? missingSpaceIn(String(path.at(-1)))
   if (slip !== undefined) return `${pathText(path)}: ${slip}`
   const known = Object.keys(parent.properties ?? {})
@@ -121,6 +127,8 @@ function wrongValue(
     return `${where}: must be a mapping without passwords, as users: { shop: { write: [orders] } }`
   if (path.join() === 'bucket')
     return `${where}: must be true, or a mapping, as bucket: { url: https://HOST/BUCKET, loginFile: FILE }`
+  if (path[0] === 'proxy' && (path[1] === 'url' || path.length === 1))
+    return `${where}: must be an address without a login, as proxy: { url: http://proxy.example.com:3128 }`
   if (path[0] === 'connectors' && error.keyword === 'type') return `${where}: must be ${parent.description}`
   const slip = typeof error.data === 'string' ? slipOf(error.data, params['type']) : undefined
   if (slip !== undefined) return `${where}: ${slip}`

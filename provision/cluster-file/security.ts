@@ -1,10 +1,11 @@
 /**
- * The parts of cluster.yaml that say who may connect and what they may use: `security`, `users`, `topics`, `oauth`, `tls`, and
+ * The parts of cluster.yaml that say who may connect and what they may use: `security`, `users`, `topics`, `tls`, and
  * the keys of AWS KMS.
  */
 import { checkTopicConfigs } from '../../broker/config/topic-config.ts'
 import { checkNewTopicName, plainName } from '../../broker/metadata/topic-names.ts'
 import type { Checked, ClusterFile } from './cluster-file.ts'
+import { checkOauth } from './oauth.ts'
 import type { ValuePath } from './yaml-source.ts'
 
 /** `optional` also lets in clients without TLS or without a login, while the clients of a running cluster change over. */
@@ -63,7 +64,7 @@ export interface TlsFiles {
 }
 
 /** What the verbs for users read. The cluster on this machine has a file with only these keys. */
-export type UsersFile = Pick<ClusterFile, 'path' | 'environment' | 'users' | 'topics' | 'oauth'>
+export type UsersFile = Pick<ClusterFile, 'path' | 'environment' | 'users' | 'topics' | 'oauth' | 'teams'>
 
 export const LOGIN_SETTING = 'encryption.aws.login.file'
 /** Where a node on AWS has the credentials of its role. */
@@ -108,7 +109,7 @@ const NOT_ANONYMOUS =
   'To let such clients in while they change over: npm run provision -- secure --allow-plain'
 
 /** These names need no escaping in a client's settings or in a certificate. An issuer of tokens chooses its own names. */
-const PLAIN_NAME = /^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$/
+export const PLAIN_NAME = /^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$/
 
 /** Settings that provisioning derives from `security`. */
 const SETTINGS_OF_SECURITY = [
@@ -128,7 +129,8 @@ export function checkSecurity(file: Checked, report: Report): void {
   checkUsers(file, report)
   checkApplications(file, report)
   checkTopics(file, report)
-  const { security, listeners, oauth, broker, tls } = file
+  checkOauth(file, report)
+  const { security, listeners, broker, tls } = file
   for (const [field, value] of Object.entries({ ...tls })) {
     if (value.includes('-----BEGIN'))
       report(['tls', field], 'must be the path of a PEM file, not its content')
@@ -137,12 +139,6 @@ export function checkSecurity(file: Checked, report: Report): void {
     report(
       ['broker', 'settings', 'metrics.listener'],
       '9091 is for the brokers among themselves in a secure cluster; take another port',
-    )
-  }
-  if (oauth !== undefined && !isSafeUrl(oauth.jwksUrl)) {
-    report(
-      ['oauth', 'jwksUrl'],
-      'must be an https:// URL without a password, because brokers trust the keys that they find there',
     )
   }
   for (const [name, { login }] of Object.entries(listeners)) {
@@ -213,14 +209,6 @@ function checkTopics({ topics = {}, nodes }: Checked, report: Report): void {
     for (const [key, value] of Object.entries(settings))
       check(['topics', name, 'settings', key], () => checkTopicConfigs([[key, String(value)]]))
   }
-}
-
-/** Plain HTTP is safe only if it does not leave the broker's machine. */
-function isSafeUrl(text: string): boolean {
-  const url = URL.parse(text)
-  if (url === null || url.password !== '') return false
-  const isLoopback = ['127.0.0.1', '[::1]', 'localhost'].includes(url.hostname)
-  return url.protocol === 'https:' || (url.protocol === 'http:' && isLoopback)
 }
 
 /** Returns why this setting of the brokers would harm security, as the end of a sentence about the key. */

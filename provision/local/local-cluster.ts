@@ -20,7 +20,7 @@ import path from 'node:path'
 import { replaceFile, isLeftOf } from '../../common/runtime/replace-file.ts'
 import { portOfBroker } from '../../broker/config/node-brokers.ts'
 import { readClientTls, type Route } from '../on-host/broker-route.ts'
-import type { OauthSettings } from '../cluster-file/security.ts'
+import type { Oauth } from '../cluster-file/oauth.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { BROKERS, CLIENTS, type SecurityFiles } from '../plan/security.ts'
@@ -62,7 +62,7 @@ export interface LocalListener extends OthersPlace {
 }
 
 export interface LocalSecurity {
-  readonly oauth?: OauthSettings
+  readonly oauth?: Oauth
 }
 
 export type LocalBucket = BucketSettings & { readonly url: string }

@@ -3,7 +3,13 @@ import { BROKER_STEP } from '../../broker/config/node-brokers.ts'
 import { metricsSocketUrl } from '../../common/http/read-metrics.ts'
 import type { AlertSettings } from '../../console/alerts/settings.ts'
 import { ROLES } from '../../console/api/rights.ts'
-import type { ConsoleSettings, ExpectedNode, WatchedService, WebSettings } from '../../console/settings.ts'
+import type {
+  ConsoleSettings,
+  ExpectedNode,
+  SignOnSettings,
+  WatchedService,
+  WebSettings,
+} from '../../console/settings.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { CONNECT_USER, connectOf } from '../cluster-file/connectors.ts'
 import {
@@ -15,6 +21,7 @@ import {
   type UiSettings,
 } from '../cluster-file/console.ts'
 import type { InventoryNode } from '../cluster-file/inventory.ts'
+import { signOnOf } from '../cluster-file/oauth.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
 import {
   CONSOLE_STATE_LINK,
@@ -40,6 +47,8 @@ export interface ConsoleWishes {
   readonly ports: { readonly page: number; readonly neighbours: number; readonly metrics?: number }
   readonly connect?: NonNullable<ConsoleSettings['connect']>
   readonly mirror?: NonNullable<ConsoleSettings['mirror']>
+  readonly signOn?: SignOnSettings
+  readonly proxy?: NonNullable<ConsoleSettings['proxy']>
   readonly services?: readonly WatchedService[]
   /** The port of the schema registry. */
   readonly registryPort?: number
@@ -69,6 +78,7 @@ export function wishesOf(file: ClusterFile, trust?: string | null): ConsoleWishe
   const workers = connectOf(file)
   const registry = SCHEMAS.wished(file)
   const mirror = MIRROR.wished(file)
+  const signOn = signOnOf(file)
   const services = wishedIn(file).flatMap(({ companion, wishes }) => {
     const port = companion.hasOwnFindings ? undefined : companion.healthPort?.(wishes)
     return port === undefined ? [] : [{ name: companion.name, healthUrl: `http://127.0.0.1:${port}/health` }]
@@ -83,6 +93,8 @@ export function wishesOf(file: ClusterFile, trust?: string | null): ConsoleWishe
         healthUrl: `http://127.0.0.1:${workers.port}/health`,
       },
     }),
+    ...(signOn && { signOn }),
+    ...(file.proxy && { proxy: file.proxy }),
     ...(services.length > 0 && { services }),
     ...(registry && { registryPort: registry.port }),
     ...(mirror && { mirror: { statusUrl: `http://127.0.0.1:${mirror.port}/status` } }),
@@ -125,6 +137,7 @@ export function consoleSettingsOf(wishes: ConsoleWishes, facts: ConsoleFacts): C
     },
     ...(wishes.connect && { connect: wishes.connect }),
     ...(wishes.mirror && { mirror: wishes.mirror }),
+    ...(wishes.proxy && { proxy: wishes.proxy }),
     managedUsers: [CONSOLE_USER],
     managedFile: MANAGED_FILE,
     alerts: { channels: {}, rules: {}, ...wishes.alerts },
@@ -161,7 +174,7 @@ export function bootstrapServersOf(facts: Pick<ConsoleFacts, 'nodes' | 'plan'>):
     .join(',')
 }
 
-export function webSettingsOf({ ui, ports }: ConsoleWishes, { node }: NodePlan): WebSettings {
+export function webSettingsOf({ ui, ports, signOn }: ConsoleWishes, { node }: NodePlan): WebSettings {
   const host = pageHostOf(ui)
   const url = ui.url === undefined ? undefined : new URL(ui.url)
   const names = [url?.hostname, node.hostName, ...(ui.names ?? [])].filter((name) => name !== undefined)
@@ -178,6 +191,7 @@ export function webSettingsOf({ ui, ports }: ConsoleWishes, { node }: NodePlan):
     allowChanges: ui.changes ?? true,
     allowExport: ui.export ?? true,
     ...(url !== undefined && { publicUrl: url.href.replace(/\/?$/, '/') }),
+    ...(signOn && { signOn }),
   }
 }
 
@@ -202,6 +216,12 @@ export function weakenedBy(before: ConsoleWishes | undefined, after: ConsoleWish
         role === 'administrator' &&
         was.accounts?.[name] !== role &&
         `${name} becomes an administrator of the web UI`,
+    ),
+    ...(after.signOn?.teams ?? []).map(
+      ({ name, role }) =>
+        role === 'administrator' &&
+        before?.signOn?.teams.find((team) => team.name === name)?.role !== role &&
+        `the members of the team ${name} become administrators of the web UI`,
     ),
     was.changes === false && is.changes !== false && 'visitors can change the cluster from the web UI',
     was.export === false && is.export !== false && 'visitors can download messages from the web UI',

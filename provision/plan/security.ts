@@ -6,7 +6,10 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 
+import { ISSUERS_SETTING } from '../../broker/security/sasl/issuers.ts'
+import type { ProxySettings } from '../../common/http/proxy.ts'
 import { CLUSTER_NAME, type Acl } from '../../common/protocol/acl-codes.ts'
+import { isList, issuersOf, type Oauth } from '../cluster-file/oauth.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 
 /** From the most open to the strictest. */
@@ -43,7 +46,8 @@ export interface SecuritySettings {
   readonly mode: Exclude<SecurityMode, 'none'>
   /** How users log in on each further listener, by its name. */
   readonly logins: Readonly<Record<string, 'password' | 'certificate'>>
-  readonly oauth?: Readonly<Record<'issuer' | 'audience' | 'jwksUrl', string>> | undefined
+  readonly oauth?: Oauth | undefined
+  readonly proxy?: ProxySettings | undefined
   /** All brokers must have the same one. Without it, there are no delegation tokens. */
   readonly tokenSecret?: string
   readonly files: SecurityFiles
@@ -64,6 +68,7 @@ export interface SecurityFiles {
 /** The security lines of server.properties. `listeners` must have CLIENTS, BROKERS and the names in `logins`. */
 export function securityProperties(cluster: string, security: SecuritySettings): Map<string, string> {
   const { mode, oauth, tokenSecret, files } = security
+  const [single, proxy] = [isList(oauth) ? undefined : oauth, oauth && security.proxy]
   const logins = Object.entries({ [CLIENTS]: 'password', ...security.logins })
   const protocols = logins.map(([name, login]) => `${name}:${login === 'password' ? 'SASL_SSL' : 'SSL'}`)
   const properties = new Map([
@@ -77,9 +82,12 @@ export function securityProperties(cluster: string, security: SecuritySettings):
       'ssl.truststore.type': 'PEM',
       'ssl.truststore.location': files.trust,
       'sasl.enabled.mechanisms': `SCRAM-SHA-512,SCRAM-SHA-256,PLAIN${oauth === undefined ? '' : ',OAUTHBEARER'}`,
-      'sasl.oauthbearer.jwks.endpoint.url': oauth?.jwksUrl,
-      'sasl.oauthbearer.expected.issuer': oauth?.issuer,
-      'sasl.oauthbearer.expected.audience': oauth?.audience,
+      'sasl.oauthbearer.jwks.endpoint.url': single?.jwksUrl,
+      'sasl.oauthbearer.expected.issuer': single?.issuer,
+      'sasl.oauthbearer.expected.audience': single?.audience,
+      [ISSUERS_SETTING]: isList(oauth) ? JSON.stringify(issuersOf(oauth)) : undefined,
+      'sasl.oauthbearer.proxy.url': proxy?.url,
+      'sasl.oauthbearer.proxy.except': proxy?.except?.join(','),
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
       [TOKEN_SECRET]: tokenSecret,
     }),

@@ -67,6 +67,7 @@ const OF_BROKERS = [
   ['sasl.oauthbearer.expected.audience', 'weakens-security', widens],
   ['sasl.oauthbearer.clock.skew.seconds', 'weakens-security', isHigher],
   ['sasl.oauthbearer.expected.issuer', 'weakens-security', isReplaced],
+  ['sasl.oauthbearer.issuers', 'weakens-security', (_before, after) => after !== ''],
   ['sasl.oauthbearer.sub.claim.name', 'weakens-security', isReplaced],
   ['sasl.oauthbearer.jwks.endpoint.url', 'weakens-security', isReplaced],
   [

@@ -27,7 +27,9 @@ const FIRST_FILES = {
 }
 
 /** The features of the release that this kit makes. The feature of a service is its name. */
-export const FEATURES: readonly string[] = [...new Set([...Object.keys(SIGNS), ...COMPANION_NAMES])]
+export const FEATURES: readonly string[] = [
+  ...new Set([...Object.keys(SIGNS), 'sign-on', 'proxy', ...COMPANION_NAMES]),
+]
 
 /** Other versions of brokerkit read this, so fields may only be added. */
 interface Declared {

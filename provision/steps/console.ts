@@ -3,6 +3,7 @@ import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { ConsoleSettings } from '../../console/settings.ts'
 import { CONSOLE } from '../cluster-file/console.ts'
 import { clusterFolder } from '../cluster-file/inventory.ts'
+import { signOnOf } from '../cluster-file/oauth.ts'
 import { awaitConsole } from '../cluster/console-calls.ts'
 import { settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { toRead } from '../plan/connect-rights.ts'
@@ -14,7 +15,13 @@ import {
   wishesOf,
   type ConsoleWishes,
 } from '../plan/console.ts'
-import { secretName, secretsInFolder, secretsText, type KeptSecrets } from '../secrets/service-secrets.ts'
+import {
+  secretName,
+  secretsInFolder,
+  secretsText,
+  textsOf,
+  type KeptSecrets,
+} from '../secrets/service-secrets.ts'
 import { CONSOLE_GRANTS } from '../users/service-users.ts'
 import { readOwnCertificate } from './client-certificates.ts'
 import { jsonIn, jsonText, wishedTrust } from './companion.ts'
@@ -33,7 +40,10 @@ export const consoleInstaller: Installer<WantedConsoles> = {
   files(wishes, place) {
     const nodes = jsonIn<ConsoleSettings>(place.found.settings)?.nodes
     const settings = consoleSettingsOf(wishes, { ...place, known: Array.isArray(nodes) ? nodes : [] })
-    const secrets = secretsText(place.secrets, ['passwordHashes', 'channels'], place.login)
+    // A console from before single sign-on would warn of that part.
+    const ofSignOn =
+      Object.keys(textsOf(place.secrets, 'clientSecrets')).length > 0 ? (['clientSecrets'] as const) : []
+    const secrets = secretsText(place.secrets, ['passwordHashes', 'channels', ...ofSignOn], place.login)
     return [
       { name: CREDENTIALS.secrets, text: secrets, isSecret: true },
       { name: CONSOLE.settingsFile, text: jsonText(settings), shownAs: 'the settings of the console' },
@@ -73,7 +83,9 @@ export const consoleInstaller: Installer<WantedConsoles> = {
 export async function wantedConsoles(target: HostsTarget, isSecure: boolean): Promise<WantedConsoles> {
   const file = settingsOf(target)
   const { ui = {}, alerts = {} } = file
+  const clientId = signOnOf(file)?.clientId
   const names = [
+    ...(clientId === undefined ? [] : [secretName('clientSecrets', clientId)]),
     ...Object.values(alerts.channels ?? {}).map(({ secret }) => secretName('channels', secret)),
     ...Object.keys(ui.accounts ?? {}).map((name) => secretName('passwordHashes', name)),
   ]
@@ -86,7 +98,7 @@ export async function wantedConsoles(target: HostsTarget, isSecure: boolean): Pr
 }
 
 function missingSecrets(
-  { ui, alerts }: ConsoleWishes,
+  { ui, alerts, signOn }: ConsoleWishes,
   secrets: KeptSecrets,
   isSecure: boolean,
   image: MetadataImage | undefined,
@@ -98,6 +110,7 @@ function missingSecrets(
         `the channel ${name} gets no alerts, because its secret is not set: npm run provision -- alert-secret ${secret}`,
     )
   const accounts = Object.keys(ui.accounts ?? {}).flatMap((name) => {
+    if (isSecure && signOn && name.startsWith(signOn.prefix)) return []
     const cannot = `${name} cannot log in to the web UI`
     if (isSecure)
       return image?.credentials.has(name) === false
@@ -107,5 +120,11 @@ function missingSecrets(
       ? []
       : `${cannot} without a password: npm run provision -- ui-password ${name}`
   })
-  return [...channels, ...accounts]
+  const lacksSecret = isSecure && signOn && !secrets.has(secretName('clientSecrets', signOn.clientId))
+  const ofSignOn = lacksSecret
+    ? [
+        `single sign-on fails unless ${signOn.clientId} is a public client, because its secret is not set: npm run provision -- sso-secret`,
+      ]
+    : []
+  return [...channels, ...accounts, ...ofSignOn]
 }

@@ -24,6 +24,8 @@ import { archiveOf, idOfSums, parseSums, type Release, type ReleaseOptions } fro
 import type { Node } from '../hosts/node.ts'
 import { FEATURES, lackedBy, type ReleaseFiles } from '../release/features.ts'
 import { ignoredKeys, keysIn, keysKnownTo, refusedKeys, type KnownKeys } from './kept-settings.ts'
+import { lacksSignOn } from './kept-sign-on.ts'
+import { isList } from '../cluster-file/oauth.ts'
 import type { Settings } from '../plan/weakening.ts'
 
 export interface ChosenRelease {
@@ -70,6 +72,7 @@ export async function namedRelease(
       ...(lacks.includes('tiering') && { lacksTiering: true }),
     },
     async plan(those, settings) {
+      if (isList(settings.security?.oauth) && lacks.includes('sign-on')) throw lacksSignOn(id)
       const answer = await ask(settings)
       const isSecure = answer?.every((texts) => plannedMode(texts) !== 'none') === true
       if (settings.security !== undefined && !isSecure) throw lacksSecurity(id)

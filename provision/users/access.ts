@@ -18,6 +18,8 @@ import { isSecure, superUsersOf, type UserCluster } from './user-cluster.ts'
 
 export interface Question {
   readonly user: string
+  /** The teams in the user's token. */
+  readonly teams?: readonly string[] | undefined
   readonly operation: Operation
   readonly type: ResourceType
   readonly name: string
@@ -74,6 +76,10 @@ function cureFor(file: UsersFile, question: Question): string[] {
   if (user === 'ANONYMOUS')
     return ['The client does not log in. Give it a user: npm run provision -- add-user NAME']
   const fileName = path.basename(file.path)
+  if (question.teams !== undefined && entryOf(file, user) === undefined)
+    return [
+      `Give the permission to one of these teams, under teams in ${file.path}, and run: npm run provision`,
+    ]
   const allows = (entry: UserSettings): boolean => decide(wantedAcls(user, entry), question).allowed
   const listed = entryOf(file, user)
   if (listed !== undefined && allows(listed))

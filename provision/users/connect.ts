@@ -169,7 +169,10 @@ export function checkWishes(
     new ProvisionError(
       `the brokers take no ${what} yet. Write this into ${file.path}, and run npm run provision:\n  ${lines}`,
     )
-  if (login === 'oauth' && !properties.has('sasl.oauthbearer.jwks.endpoint.url'))
+  if (
+    login === 'oauth' &&
+    !['jwks.endpoint.url', 'issuers'].some((key) => properties.has(`sasl.oauthbearer.${key}`))
+  )
     throw lacks('tokens', 'oauth: { issuer: …, audience: …, jwksUrl: … }')
   const protocols = properties.get(PROTOCOL_MAP)?.split(',') ?? []
   const fitting = Object.keys(cluster.bootstrap).filter(

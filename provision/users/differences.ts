@@ -9,11 +9,12 @@ import type { MetadataImage, TopicImage } from '../../broker/metadata/image.ts'
 import type { Acl } from '../../common/protocol/acl-codes.ts'
 import type { AdminRequest } from '../on-host/users.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
+import { isList } from '../cluster-file/oauth.ts'
 import type { TopicSettings, UserSettings, UsersFile } from '../cluster-file/security.ts'
 import { quote } from '../commands/shell.ts'
 import { inLine } from '../operator/printable.ts'
 import type { Found } from '../plan/difference.ts'
-import { aclsByUser, entryOf, rulesText, wantedAcls } from './rights.ts'
+import { aclsByTeam, aclsByUser, entryOf, rulesText, wantedAcls, wantedTeamAcls } from './rights.ts'
 import { companionOfUser } from '../cluster-file/companions/list.ts'
 import { SOURCE_KEY } from '../../common/mirror.ts'
 import { NONE_COPIED, type CopiedAcls } from './copied-acls.ts'
@@ -38,10 +39,30 @@ export function differencesFrom(
   return [
     // Rights come first, so that a topic that brokers refuse does not hold up a revocation.
     ...users.flatMap(([name, user]) => rightsDifferences(name, user, present?.get(name), copied)),
+    ...(isSecure ? teamDifferences(file, image) : []),
     ...Object.entries(file.topics ?? {}).flatMap(([name, topic]) =>
       topicDifferences(name, topic, image?.topics.get(name)),
     ),
   ]
+}
+
+/** The file decides for all teams, so a team that it lacks loses its permissions. */
+function teamDifferences(
+  { oauth, teams = {} }: UsersFile,
+  image: MetadataImage | undefined,
+): UsersDifference[] {
+  if (!isList(oauth)) return []
+  const [wanted, present] = [new Map(Object.entries(teams)), image && aclsByTeam(image)]
+  return [...new Set([...wanted.keys(), ...(present?.keys() ?? [])])].flatMap((name) => {
+    const team = wanted.get(name) ?? {}
+    const found = aclDifferences(
+      inLine(`team ${name}`),
+      wantedTeamAcls(name, team),
+      present?.get(name),
+      team.admin,
+    )
+    return found.map((difference) => ({ ...difference, name: `Team:${name}` }))
+  })
 }
 
 export function rightsDifferences(
@@ -135,7 +156,13 @@ export function remarksOn(
     const present = image?.topics.get(name)
     return present === undefined ? [] : topicRemarks(wanted, present)
   })
-  if (isSecure) return [...userRemarks(file, image, copied), ...copiedRemarks(file, image, copied), ...topics]
+  if (isSecure)
+    return [
+      ...userRemarks(file, image, copied),
+      ...teamRemarks(image),
+      ...copiedRemarks(file, image, copied),
+      ...topics,
+    ]
   const ignored = [
     ...(Object.keys(file.users ?? {}).length === 0 ? [] : ['users have no effect']),
     ...(file.tls === undefined ? [] : ['tls has no effect, and clients connect in plaintext']),
@@ -145,6 +172,13 @@ export function remarksOn(
     ...ignored.map((what) => `${what}, because the cluster is not secure: npm run provision -- secure`),
     ...topics,
   ]
+}
+
+function teamRemarks(image: MetadataImage | undefined): string[] {
+  return [...(image ? aclsByTeam(image) : [])].flatMap(([name, acls]) => {
+    const deny = acls.filter(({ permission }) => permission === 'deny')
+    return deny.length === 0 ? [] : inLine(`team ${name} has rules from kafka-acls: ${rulesText(deny)}`)
+  })
 }
 
 function topicRemarks(wanted: TopicSettings, present: TopicImage): string[] {

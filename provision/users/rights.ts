@@ -2,6 +2,7 @@
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { CLUSTER_NAME, RESOURCE_CODES, type Acl, type ResourceType } from '../../common/protocol/acl-codes.ts'
 import { streamsRights } from '../../common/security/streams-rights.ts'
+import type { TeamSettings } from '../cluster-file/oauth.ts'
 import type { UserSettings, UsersFile } from '../cluster-file/security.ts'
 import { inLine } from '../operator/printable.ts'
 import { toConsumeAs, toDescribe, toWrite, workerGrants, type Grant } from '../plan/connect-rights.ts'
@@ -18,6 +19,8 @@ export const GRANTS = [
   { list: 'describeConfigs', operation: 'describeConfigs', type: 'Topic' },
   { list: 'alterConfigs', operation: 'alterConfigs', type: 'Topic' },
 ] as const
+
+const TEAM = 'Team:'
 
 type List = (typeof GRANTS)[number]['list']
 
@@ -111,7 +114,17 @@ export function aclsOf(user: string, grants: readonly Grant[]): Acl[] {
 
 /** The cluster's ACLs by user. The user `*` stands for all users. */
 export function aclsByUser({ acls }: Pick<MetadataImage, 'acls'>): Map<string, Acl[]> {
-  return Map.groupBy([...acls.values()].flat(), ({ principal }) => principal.replace(/^User:/, ''))
+  const ofUsers = [...acls.values()].flat().filter(({ principal }) => !principal.startsWith(TEAM))
+  return Map.groupBy(ofUsers, ({ principal }) => principal.replace(/^User:/, ''))
+}
+
+export function aclsByTeam({ acls }: Pick<MetadataImage, 'acls'>): Map<string, Acl[]> {
+  const ofTeams = [...acls.values()].flat().filter(({ principal }) => principal.startsWith(TEAM))
+  return Map.groupBy(ofTeams, ({ principal }) => principal.slice(TEAM.length))
+}
+
+export function wantedTeamAcls(name: string, team: TeamSettings): Acl[] {
+  return wantedAcls(name, team).map((acl) => ({ ...acl, principal: TEAM + name }))
 }
 
 /** "write Topic:orders", "deny read Group:shop-* from 10.0.0.7". */

@@ -33,7 +33,7 @@ import { set } from './set.ts'
 import { start } from './start.ts'
 import { status } from './status.ts'
 import { stop } from './stop.ts'
-import { ui, uiPassword } from './ui.ts'
+import { ssoSecret, ui, uiPassword } from './ui.ts'
 import { upgrade } from './upgrade.ts'
 import { access, addUser, connect, removeUser, resetPassword } from './users.ts'
 import type { Verb } from './verb.ts'
@@ -44,7 +44,7 @@ export const VERBS_BY_JOB: Readonly<Record<string, readonly Verb[]>> = {
   Operate: [start, stop, restart, upgrade, rollback],
   Recover: [backup, restore, recoverMeta, recoverQuorum],
   Nodes: [addNode, removeNode, replaceNode, setAddress, setBrokers, rebalance],
-  Users: [connect, addUser, removeUser, resetPassword, access, uiPassword],
+  Users: [connect, addUser, removeUser, resetPassword, access, uiPassword, ssoSecret],
   Security: [secure, rotateCerts, masterKey, secrets],
   Alerts: [alertSecret, alertTest, silence, monitoring],
   Connectors: [connector, connectorSecret],

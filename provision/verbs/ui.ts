@@ -1,4 +1,4 @@
-/** `ui` opens the page of a cluster. `ui-password` sets the password of an account. */
+/** `ui` opens the page of a cluster. `ui-password` sets the password of an account, and `sso-secret` the secret of single sign-on. */
 import { once } from 'node:events'
 import process from 'node:process'
 
@@ -102,6 +102,37 @@ export const uiPassword = verb({
     )
   },
   local: { instead: 'the web UI has no accounts. To open it: npm run provision -- ui' },
+})
+
+export const ssoSecret = verb({
+  name: 'sso-secret',
+  summary: 'set the client secret for single sign-on to the web UI',
+  description:
+    'Asks for the secret of the client that oauth names under ui, or reads it from standard input. The consoles restart with it, and no broker does.',
+  options: [clusterNameOption()],
+  async hosts({ target, ...options }) {
+    const [{ signOnOf }, { setSecret }, { secretName }, { readSecret }] = await Promise.all([
+      import('../cluster-file/oauth.ts'),
+      import('../apply/service-secret.ts'),
+      import('../secrets/service-secrets.ts'),
+      import('../operator/secret-input.ts'),
+    ])
+    const clientId = signOnOf(target.clusterFile ?? {})?.clientId
+    if (clientId === undefined)
+      throw new ProvisionError(
+        'cluster.yaml has no single sign-on. First give an entry of oauth the key ui (docs/security/single-sign-on.md)',
+      )
+    const what = `the secret of the client ${clientId}`
+    const secret = (await readSecret(what)).trim()
+    if (secret === '') throw new UsageError(`${what} is empty. Nothing was changed.`)
+    const name = secretName('clientSecrets', clientId)
+    return secretOutcome(
+      what,
+      await setSecret(target, options, 'sso-secret', name, secret),
+      'If the client is new, run apply.',
+    )
+  },
+  local: { instead: 'the web UI has no single sign-on. To open it: npm run provision -- ui' },
 })
 
 function linkTo(url: string, reached: ReachedConsole): string {

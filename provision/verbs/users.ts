@@ -200,7 +200,7 @@ export const connect = userVerb<Wishes & { readonly output?: string }>({
   },
 })
 
-export const access = userVerb<{ readonly from?: string }>({
+export const access = userVerb<{ readonly from?: string; readonly team?: readonly string[] }>({
   name: 'access',
   summary: 'check whether a user has a permission, and why',
   description:
@@ -216,10 +216,11 @@ export const access = userVerb<{ readonly from?: string }>({
     new Option('--from <address>', "the client's IP address, for rules that name one").argParser(
       parseAddress,
     ),
+    new Option('--team <names...>', "the teams in the user's token, with their prefix"),
   ],
   locks: false,
-  async perform(withCluster, { from = '*' }, words) {
-    const question = questionOf(words, from)
+  async perform(withCluster, { from = '*', team }, words) {
+    const question = { ...questionOf(words, from), ...(team && { teams: team }) }
     const { explainAccess } = await import('../users/access.ts')
     const verdict = await withCluster((cluster) => explainAccess(cluster, question))
     const { user, operation, type, name } = question

@@ -7,8 +7,9 @@ import { checked } from '../../client/errors.ts'
 import { OPERATION_CODES, type Operation } from '../../common/protocol/acl-codes.ts'
 import { DescribeCluster } from '../../common/protocol/apis/describe-cluster.ts'
 import { Metadata } from '../../common/protocol/apis/metadata.ts'
-import { KafkaError } from '../../common/protocol/errors.ts'
+import { KafkaError, shortened } from '../../common/protocol/errors.ts'
 import type { ClientLogin, PasswordLogin } from '../../common/security/log-in.ts'
+import { claimsOf } from '../../common/security/token-names.ts'
 import { Refusal } from './refusal.ts'
 
 export type Right = 'read' | 'write' | 'alter'
@@ -133,6 +134,7 @@ class User implements Caller {
   readonly name: string
   altersCluster = false
   readonly #options: ClusterOptions
+  readonly #expiresMs: number
   readonly #topics = new Map<string, { operations: number; askedMs: number }>()
   #cluster: Cluster | undefined
   #idle: NodeJS.Timeout | undefined
@@ -141,7 +143,13 @@ class User implements Caller {
   #isOutage = false
 
   constructor(kafka: ClusterOptions, login: ClientLogin) {
-    this.name = 'user' in login ? login.user : 'of this token'
+    // The claims count only once a broker has accepted the token.
+    const { sub, email = sub, exp } = 'token' in login ? claimsOf(login.token) : {}
+    this.name =
+      'user' in login
+        ? login.user
+        : `of this token${typeof email === 'string' ? ` (${shortened(email)})` : ''}`
+    this.#expiresMs = typeof exp === 'number' ? exp * 1000 : Infinity
     this.#options = {
       ...kafka,
       login,
@@ -151,14 +159,17 @@ class User implements Caller {
   }
 
   get isConfirmed(): boolean {
-    return performance.now() - this.#confirmedMs < OUTAGE_MS
+    return performance.now() - this.#confirmedMs < OUTAGE_MS && Date.now() < this.#expiresMs
   }
 
   confirm(): Promise<void> {
     if (this.#check === undefined || performance.now() > this.#check.untilMs) {
       const check = { result: this.#logIn(), untilMs: Infinity }
       const keep = (ms: number) => () => (check.untilMs = performance.now() + ms)
-      check.result.then(keep(FRESH_MS), keep(REFUSED_MS))
+      check.result.then(
+        keep(this.#expiresMs - Date.now() < FRESH_MS ? REFUSED_MS : FRESH_MS),
+        keep(REFUSED_MS),
+      )
       this.#check = check
     }
     const { result, untilMs } = this.#check

@@ -49,7 +49,8 @@ export interface RunningRegistry {
   readonly stop: () => Promise<void>
 }
 
-const MAX_CONNECTIONS = 4096
+/** A token with hundreds of groups needs more than Node's 16 KiB of headers. */
+const LIMITS = { maxConnections: 4096, maxHeaderSize: 64 * 1024 }
 const FOLLOW_MS = 2000
 const RETRY_MS = 200
 /** A broker that hangs must leave time to try another one. */
@@ -99,7 +100,7 @@ export async function startRegistry(options: RegistryOptions): Promise<RunningRe
     for (const listener of [...listeners, ...monitoring]) {
       const { host, port, tls } = listener
       const routes = listeners.includes(listener) ? rest.api(isLoopback(host)) : rest.monitoring
-      servers.push(await serve({ host, port }, { maxConnections: MAX_CONNECTIONS, tls }, routes))
+      servers.push(await serve({ host, port }, { ...LIMITS, tls }, routes))
     }
   } catch (error) {
     await stop()

@@ -26,7 +26,10 @@ export class TestBrowser {
   }
 
   /** A window of 1,440 px with its own cookies, in the zone UTC+1 (UTC+2 in summer). */
-  async open(url: string, options: BrowserContextOptions = {}): Promise<Page> {
+  async open(
+    url: string,
+    { otherOrigin, ...options }: BrowserContextOptions & { otherOrigin?: string } = {},
+  ): Promise<Page> {
     const context = await this.#browser.newContext({
       viewport: { width: 1440, height: 900 },
       timezoneId: 'Europe/Berlin',
@@ -35,7 +38,8 @@ export class TestBrowser {
     context.setDefaultTimeout(WAIT_MS)
     const { origin } = new URL(url)
     context.on('request', (request) => {
-      if (new URL(request.url()).origin !== origin) this.faults.push(`request to ${request.url()}`)
+      if (![origin, otherOrigin].includes(new URL(request.url()).origin))
+        this.faults.push(`request to ${request.url()}`)
     })
     context.on('weberror', (fault) => this.faults.push(`error: ${fault.error().stack}`))
     context.on('dialog', (dialog) => {

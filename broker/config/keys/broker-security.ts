@@ -55,6 +55,22 @@ export const LOGIN_KEYS = {
     default: 'sub',
     doc: 'Claim of a token that has the name of the user.',
   },
+  'sasl.oauthbearer.issuers': {
+    type: 'string',
+    default: null,
+    doc: 'Several identity providers, as a JSON list of objects with issuer, audiences and prefix, and optionally jwksUrl, userClaim and teamsClaim. It replaces the settings for the keys, the issuer, the audience and the claim of one provider. ACLs name a team as Team:NAME.',
+  },
+  'sasl.oauthbearer.proxy.url': {
+    type: 'string',
+    default: null,
+    pattern: { matches: /^https?:\/\/[\w.:[\]-]+\/?$/, form: 'http://HOST:PORT' },
+    doc: 'HTTP proxy through which the broker fetches the public keys of identity providers.',
+  },
+  'sasl.oauthbearer.proxy.except': {
+    type: 'list',
+    default: [],
+    doc: 'Hosts that the broker reaches without that proxy. A name that begins with a dot stands for its domain.',
+  },
   'sasl.oauthbearer.clock.skew.seconds': {
     type: 'int',
     default: 30,

@@ -29,7 +29,7 @@ import {
 } from '../../../common/protocol/fetch-session-epochs.ts'
 import type { RequestOf } from '../../../common/protocol/schema.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
-import type { Identity } from '../../security/access.ts'
+import { hasSameTeams, type Identity } from '../../security/access.ts'
 import { type FetchTarget, FetchTargets } from './fetch-targets.ts'
 
 type Request = RequestOf<typeof Fetch>
@@ -149,9 +149,14 @@ export class FetchSessions {
     }
   }
 
-  #sessionOf({ user, isBroker }: Identity, id: number): Session | undefined {
+  #sessionOf(identity: Identity, id: number): Session | undefined {
+    const { user, isBroker } = identity
     const session = this.#sessions.get(id)
-    return session?.owner.user === user && session.owner.isBroker === isBroker ? session : undefined
+    return session?.owner.user === user &&
+      session.owner.isBroker === isBroker &&
+      hasSameTeams(session.owner, identity)
+      ? session
+      : undefined
   }
 
   #sessionAt(id: number, epoch: number, { owner, byId }: FetchClient): Session {

@@ -8,6 +8,7 @@
 import type { ClientConnection } from '../../../common/protocol/connection-info.ts'
 import { type ErrorName, KafkaError } from '../../../common/protocol/errors.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
+import { hasSameTeams } from '../access.ts'
 import type { AuditLog } from '../audit.ts'
 import type { LoginLimits } from '../login-limits.ts'
 import { LoginError, LoginUnavailableError, type Proof, type Step } from './mechanism.ts'
@@ -125,6 +126,11 @@ export class Login {
     if (revoked !== undefined) throw new LoginError(revoked, user)
     const before = this.#proof?.identity.user ?? user
     if (user !== before) throw new LoginError(`a connection of User:${before} cannot change its user`, user)
+    // The connection has remembered its permissions. A new one gets those of the new teams.
+    if (this.#proof !== undefined && !hasSameTeams(this.#proof.identity, proof.identity))
+      throw new LoginUnavailableError(
+        `the teams of User:${user} have changed, so the client must connect again`,
+      )
     const leftMs = Math.max(1, Math.floor((proof.expiresAtMs ?? Infinity) - clock.now()))
     const lifetimeMs = Math.min(leftMs, mechanisms.get(this.#mechanism!)!.maxLifetimeMs)
     this.#proof = proof

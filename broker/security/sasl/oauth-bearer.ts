@@ -5,6 +5,7 @@
 import { createReadStream } from 'node:fs'
 import {
   createLocalJWKSet,
+  decodeJwt,
   errors,
   type JSONWebKeySet,
   type JWTPayload,
@@ -13,14 +14,21 @@ import {
 } from 'jose'
 import { readBody } from '../../../common/http/body.ts'
 import { call } from '../../../common/http/call.ts'
+import { agentFor, type ProxySettings } from '../../../common/http/proxy.ts'
+import { shortened } from '../../../common/protocol/errors.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
 import type { Logger } from '../../../common/runtime/logger.ts'
 import { repeat } from '../../../common/runtime/repeat.ts'
 import { decodeText } from '../../../common/runtime/text-file.ts'
+import { claimsText, namesIn } from '../../../common/security/token-names.ts'
+import { type Files, replaceFile } from '../../storage/files.ts'
+import type { Identity } from '../access.ts'
+import { isSafeUrl, ISSUERS_SETTING, type Issuer } from './issuers.ts'
 import {
   checkAuthorizationId,
   LoginError,
   LoginUnavailableError,
+  type Proof,
   type Step,
   unescapeName,
 } from './mechanism.ts'
@@ -47,14 +55,16 @@ export interface TokenRules {
   readonly clock: Clock
 }
 
+export interface IssuersRules extends Pick<TokenRules, 'clockSkewSeconds' | 'clock'> {
+  readonly issuers: readonly (Issuer & Pick<TokenRules, 'keyOf'>)[]
+  /** Whether an ACL names the user or one of the teams. */
+  readonly isKnown: (identity: Identity) => boolean
+}
+
+/** For one issuer, whose names have no prefix. */
 export function oauthBearer(rules: TokenRules): Step {
-  const { userClaim, clockSkewSeconds, clock } = rules
-  return async (message) => {
-    const [first = '', ...attributes] = message.toString().split('\x01', MAX_ATTRIBUTES)
-    const header = /^[ny],(?:a=([^,]*))?,$/.exec(first)
-    const auth = attributes.find((attribute) => attribute.startsWith('auth='))
-    const token = /^auth=Bearer +(\S+)$/i.exec(auth ?? '')?.[1]
-    if (header === null || token === undefined) throw new LoginError('this is not a message of OAUTHBEARER')
+  const { userClaim } = rules
+  return stepOf(async (token) => {
     const claims = await verify(token, rules)
     const user = claims[userClaim]
     if (typeof user !== 'string' || user.trim() === '')
@@ -64,17 +74,67 @@ export function oauthBearer(rules: TokenRules): Step {
         'the token has the claim aud, but sasl.oauthbearer.expected.audience is not set',
         user,
       )
-    checkAuthorizationId(unescapeName(header[1] ?? ''), user)
-    const expiresAtMs = (claims.exp! + clockSkewSeconds) * 1000
-    const expired = expiredAt(claims.exp)
-    return {
-      reply: Buffer.alloc(0),
-      proof: {
-        identity: { user, provenBy: 'oauth', isBroker: false },
-        expiresAtMs,
-        whyRevoked: () => (clock.now() < expiresAtMs ? undefined : expired),
-      },
+    return proofOf({ user, provenBy: 'oauth', isBroker: false }, claims, rules)
+  })
+}
+
+/** The token's claim `iss` selects one issuer, and only that issuer's keys can verify it. */
+export function oauthBearerOfIssuers({ issuers, isKnown, ...timing }: IssuersRules): Step {
+  return stepOf(async (token) => {
+    const { iss, aud } = unverified(token)
+    const entry = issuers.find(({ issuer }) => issuer === iss)
+    if (entry === undefined) {
+      const given = shortened(JSON.stringify(iss) ?? 'missing')
+      throw new LoginError(`the token's claim iss is ${given}, which is not in ${ISSUERS_SETTING}`)
     }
+    const { userClaim = 'sub', prefix } = entry
+    const audiences = aud === undefined && entry.audiences.includes('') ? [] : entry.audiences
+    const claims = await verify(token, { ...entry, ...timing, userClaim, audiences })
+    const names = namesIn(claims, entry)
+    if (typeof names === 'string') throw new LoginError(names)
+    const isOwn = (name: string): boolean =>
+      prefix !== '' || !issuers.some((other) => other !== entry && name.startsWith(other.prefix))
+    const { user } = names
+    if (!isOwn(user)) throw new LoginError("the user's name has the prefix of another issuer", user)
+    const identity: Identity = { user, teams: names.teams.filter(isOwn), provenBy: 'oauth', isBroker: false }
+    // Some issuers give anybody a token for any audience. The ACLs of `User:*` are not meant for them.
+    if (!isKnown(identity))
+      throw new LoginError(`no ACL names User:${user} or a team. ${claimsText(claims, names, entry)}`, user)
+    return proofOf(identity, claims, timing)
+  })
+}
+
+function stepOf(prove: (token: string) => Promise<Proof>): Step {
+  return async (message) => {
+    const [first = '', ...attributes] = message.toString().split('\x01', MAX_ATTRIBUTES)
+    const header = /^[ny],(?:a=([^,]*))?,$/.exec(first)
+    const auth = attributes.find((attribute) => attribute.startsWith('auth='))
+    const token = /^auth=Bearer +(\S+)$/i.exec(auth ?? '')?.[1]
+    if (header === null || token === undefined) throw new LoginError('this is not a message of OAUTHBEARER')
+    const proof = await prove(token)
+    const { user, teams } = proof.identity
+    const id = unescapeName(header[1] ?? '')
+    // Some clients repeat the token's `sub` here. They do not know the prefix.
+    if (teams === undefined || id !== unverified(token).sub) checkAuthorizationId(id, user)
+    return { reply: Buffer.alloc(0), proof }
+  }
+}
+
+function proofOf(
+  identity: Identity,
+  { exp }: JWTPayload,
+  { clockSkewSeconds, clock }: Pick<TokenRules, 'clockSkewSeconds' | 'clock'>,
+): Proof {
+  const expiresAtMs = (exp! + clockSkewSeconds) * 1000
+  const expired = expiredAt(exp)
+  return { identity, expiresAtMs, whyRevoked: () => (clock.now() < expiresAtMs ? undefined : expired) }
+}
+
+function unverified(token: string): JWTPayload {
+  try {
+    return decodeJwt(token)
+  } catch (error) {
+    throw new LoginError(whyNotSigned(error))
   }
 }
 
@@ -133,6 +193,13 @@ function timeOf(seconds: number): string {
 
 export interface ProviderKeysOptions {
   readonly url: URL
+  /** `url` is that of an issuer, whose OpenID configuration names the keys. */
+  readonly discovers?: boolean
+  /** The setting that has `url`. */
+  readonly setting?: string
+  readonly proxy?: ProxySettings | undefined
+  /** Where the last keys are kept, for a start while the provider does not answer. */
+  readonly copy?: { readonly files: Files; readonly path: string } | undefined
   readonly refreshMs: number
   readonly clock: Clock
   readonly logger: Logger
@@ -146,6 +213,7 @@ export class ProviderKeys {
   #keys: JWTVerifyGetKey = createLocalJWKSet({ keys: [] })
   /** Why the last fetch has failed. */
   #failure: string | undefined
+  #copied: Buffer | undefined
   #fetching: Promise<void> | undefined
   #pausedUntilMs = -Infinity
 
@@ -175,9 +243,12 @@ export class ProviderKeys {
       void this.#fetch()
     }
     await this.#fetching
-    if (this.#failure !== undefined)
+    try {
+      return await this.#keys(header, token)
+    } catch (error) {
+      if (this.#failure === undefined) throw error
       throw new LoginUnavailableError(`cannot fetch the JWKS: ${this.#failure}`)
-    return this.#keys(header, token)
+    }
   }
 
   #fetch(): Promise<void> {
@@ -186,16 +257,38 @@ export class ProviderKeys {
   }
 
   async #load(): Promise<void> {
-    const { url, clock, logger, signal } = this.#options
+    const { url, discovers, logger, signal, setting = 'sasl.oauthbearer.jwks.endpoint.url' } = this.#options
     try {
-      this.#keys = parseKeys(await download(url, clock, signal))
+      const bytes = await download(discovers ? await discover(this.#options) : url, this.#options)
+      this.#keys = parseKeys(bytes)
       this.#failure = undefined
+      await this.#writeCopy(bytes)
     } catch (error) {
+      if (this.#copied === undefined) this.#readCopy()
       const { message, code } = error as NodeJS.ErrnoException
       this.#failure = message || String(code)
       // The rest of a URL may contain secrets.
       const fields = { url: `${url.protocol}//${url.host}${url.pathname}`, reason: this.#failure }
-      if (!signal.aborted) logger.warn(fields, 'cannot fetch the keys at sasl.oauthbearer.jwks.endpoint.url')
+      if (!signal.aborted) logger.warn(fields, `cannot fetch the keys at ${setting}`)
+    }
+  }
+
+  async #writeCopy(bytes: Buffer): Promise<void> {
+    const { copy, logger, signal } = this.#options
+    if (copy === undefined || signal.aborted || this.#copied?.equals(bytes)) return
+    this.#copied = bytes
+    await replaceFile(copy.files, copy.path, decodeText(bytes)).catch((error: unknown) =>
+      logger.warn({ path: copy.path, error }, "cannot keep a copy of the identity provider's keys"),
+    )
+  }
+
+  #readCopy(): void {
+    const { copy } = this.#options
+    try {
+      this.#copied = copy?.files.readFile(copy.path)
+      if (this.#copied !== undefined) this.#keys = parseKeys(this.#copied)
+    } catch {
+      // The failure of the fetch is in the log.
     }
   }
 }
@@ -208,7 +301,19 @@ function parseKeys(bytes: Buffer): JWTVerifyGetKey {
   }
 }
 
-async function download(url: URL, clock: Clock, signal: AbortSignal): Promise<Buffer> {
+async function discover(options: ProviderKeysOptions): Promise<URL> {
+  const address = new URL(`${options.url.href.replace(/\/$/, '')}/.well-known/openid-configuration`)
+  const text = decodeText(await download(address, options))
+  try {
+    const { jwks_uri: found } = JSON.parse(text) as { jwks_uri: string }
+    if (isSafeUrl(found)) return new URL(found)
+  } catch {
+    // The parser's message would quote the text.
+  }
+  throw new Error('the OpenID configuration has no https:// URL in jwks_uri; set jwksUrl')
+}
+
+async function download(url: URL, { clock, signal, proxy }: ProviderKeysOptions): Promise<Buffer> {
   if (url.protocol === 'file:')
     return readBody(
       createReadStream(url, { signal: AbortSignal.any([signal, AbortSignal.timeout(FETCH_TIMEOUT_MS)]) }),
@@ -216,7 +321,7 @@ async function download(url: URL, clock: Clock, signal: AbortSignal): Promise<Bu
     )
   const headers = { accept: 'application/json, application/jwk-set+json', 'user-agent': 'brokerkit' }
   const bounds = { timeoutMs: FETCH_TIMEOUT_MS, maxBytes: MAX_JWKS_BYTES, clock, signal }
-  const { status, body } = await call(url, { headers, ...bounds })
+  const { status, body } = await call(url, { headers, agent: agentFor(url, proxy), ...bounds })
   if (status !== 200) throw new Error(`HTTP status ${status}`)
   return body
 }

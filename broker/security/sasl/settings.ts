@@ -1,17 +1,23 @@
 /** Turns the `sasl.*` settings into the mechanisms of each listener, and into the login of this broker at others. */
+import { hash } from 'node:crypto'
 import { ConfigError } from '../../../common/properties/config-error.ts'
 import type { Config } from '../../config/config.ts'
+import type { SettingsOfListener } from '../../config/listener-keys.ts'
 import { usesSasl } from '../../config/listeners.ts'
 import type { Send } from '../../../common/protocol/connection-info.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
 import type { Logger } from '../../../common/runtime/logger.ts'
+import { type Files, nodeFiles } from '../../storage/files.ts'
+import type { Identity } from '../access.ts'
 import type { AuditLog } from '../audit.ts'
 import { isScramMechanism, SCRAM_MECHANISMS } from '../credentials.ts'
 import { LoginLimits } from '../login-limits.ts'
 import { logIn, type PasswordLogin } from '../../../common/security/log-in.ts'
+import { ISSUERS_SETTING, parseIssuers } from './issuers.ts'
 import { jaasOptions } from './jaas.ts'
 import type { LoginRules, Mechanism } from './login.ts'
 import type { Step } from './mechanism.ts'
+import type { ProviderKeysOptions } from './oauth-bearer.ts'
 import { Passwords, type PasswordsOptions } from './passwords.ts'
 
 const SUPPORTED = [...Object.keys(SCRAM_MECHANISMS), 'PLAIN', 'OAUTHBEARER']
@@ -24,6 +30,9 @@ export interface SaslOptions extends Omit<PasswordsOptions, 'limits'> {
   readonly logger: Logger
   /** Aborted when the broker stops. */
   readonly signal: AbortSignal
+  readonly files?: Files | undefined
+  /** Whether an ACL names the user or one of the teams. */
+  readonly isKnown?: (identity: Identity) => boolean
 }
 
 /** The constructor and `rulesOf` throw a ConfigError if no login could work with the settings. */
@@ -98,8 +107,22 @@ export class SaslSettings {
   }
 
   async #oauthBearer(listener: string): Promise<Step> {
-    const { config, clock } = this.#options
+    const { config, clock, isKnown = () => true } = this.#options
     const settings = config.ofListener(listener, 'OAUTHBEARER')
+    const { oauthBearer, oauthBearerOfIssuers, ProviderKeys } = await import('./oauth-bearer.ts')
+    const timing = { clock, clockSkewSeconds: settings.get('sasl.oauthbearer.clock.skew.seconds') }
+    const list = settings.get(ISSUERS_SETTING)
+    if (list) {
+      const issuers = parseIssuers(settings.nameOf(ISSUERS_SETTING), list).map((entry) => {
+        const options = this.#keysAt(new URL(entry.jwksUrl ?? entry.issuer), listener, settings)
+        const discovers = entry.jwksUrl === undefined
+        return {
+          ...entry,
+          keyOf: new ProviderKeys({ ...options, discovers, setting: ISSUERS_SETTING }).keyOf,
+        }
+      })
+      return oauthBearerOfIssuers({ issuers, isKnown, ...timing })
+    }
     const url = URL.parse(settings.get('sasl.oauthbearer.jwks.endpoint.url') ?? '')
     if (url === null || !['https:', 'http:', 'file:'].includes(url.protocol)) {
       throw new ConfigError(
@@ -107,16 +130,28 @@ export class SaslSettings {
           "https, http or file URL of the identity provider's keys",
       )
     }
-    const { oauthBearer, ProviderKeys } = await import('./oauth-bearer.ts')
-    const refreshMs = settings.get('sasl.oauthbearer.jwks.endpoint.refresh.ms')
     return oauthBearer({
-      keyOf: new ProviderKeys({ ...this.#options, url, refreshMs }).keyOf,
+      keyOf: new ProviderKeys(this.#keysAt(url, listener, settings)).keyOf,
       issuer: settings.get('sasl.oauthbearer.expected.issuer'),
       audiences: settings.get('sasl.oauthbearer.expected.audience') ?? [],
       userClaim: settings.get('sasl.oauthbearer.sub.claim.name'),
-      clockSkewSeconds: settings.get('sasl.oauthbearer.clock.skew.seconds'),
-      clock,
+      ...timing,
     })
+  }
+
+  #keysAt(url: URL, listener: string, settings: SettingsOfListener): ProviderKeysOptions {
+    const { config, clock, logger, signal, files = nodeFiles } = this.#options
+    const proxyUrl = settings.get('sasl.oauthbearer.proxy.url')
+    const path = `${config.logDirs[0]!}/oauth-keys-${hash('sha256', `${listener} ${url.href}`).slice(0, 16)}.json`
+    return {
+      url,
+      clock,
+      logger,
+      signal,
+      refreshMs: settings.get('sasl.oauthbearer.jwks.endpoint.refresh.ms'),
+      proxy: proxyUrl ? { url: proxyUrl, except: settings.get('sasl.oauthbearer.proxy.except') } : undefined,
+      copy: url.protocol === 'file:' ? undefined : { files, path },
+    }
   }
 }
 

@@ -1,4 +1,5 @@
 /** What a channel gets, and how it fails. */
+import type { ProxySettings } from '../../../common/http/proxy.ts'
 import type { Finding } from '../../../diagnosis/finding.ts'
 import type { AlertSeverity, Episode } from '../ledger.ts'
 import type { ChannelSettings } from '../settings.ts'
@@ -32,6 +33,7 @@ export interface Destination {
   readonly name: string
   readonly settings: ChannelSettings
   readonly secret: string
+  readonly proxy?: ProxySettings | undefined
   /** Ends the try. */
   readonly signal: AbortSignal
 }
@@ -64,6 +66,7 @@ const NETWORK_ERRORS: Readonly<Record<string, string>> = {
   ENETUNREACH: 'there is no route to the receiver',
   EHOSTUNREACH: 'there is no route to the receiver',
   ETIMEDOUT: 'the receiver does not answer',
+  ERR_PROXY_TUNNEL: 'the proxy does not connect to the receiver',
   EPROTO: 'the receiver does not speak TLS on this port',
 }
 

@@ -9,8 +9,8 @@ import { slack } from './slack.ts'
 
 export type ChannelKinds = Readonly<Record<ChannelSettings['kind'], ChannelKind>>
 
-function beat(_news: unknown, { secret, signal }: Destination): Promise<void> {
-  return request(secret, undefined, signal)
+function beat(_news: unknown, { secret, signal, proxy }: Destination): Promise<void> {
+  return request(secret, undefined, signal, proxy)
 }
 
 /** A heartbeat gets no alerts. Its receiver notices when the calls end. */

@@ -9,13 +9,14 @@ const MAX_SUMMARY_CHARS = 1_024
 const MAX_CLUSTER_CHARS = 100
 
 export const pagerduty: ChannelKind = {
-  async send(message, { settings, secret, signal }) {
+  async send(message, { settings, secret, signal, proxy }) {
     const { news, cluster, key, rule, severity, finding, sinceMs, link } = message
     const post = (event: object): Promise<void> =>
       request(
         settings.url ?? EVENTS_URL,
         { routing_key: secret, dedup_key: `${cut(cluster, MAX_CLUSTER_CHARS)}/${key}`, ...event },
         signal,
+        proxy,
       )
     if (news !== 'over') {
       const { subject, lines, command } = wordsOf(message)

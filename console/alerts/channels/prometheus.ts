@@ -14,7 +14,7 @@ const VALID_MS = 15 * 60_000
 const TEST_VALID_MS = 2 * 60_000
 
 export const webhook: ChannelKind = {
-  send(message, { name, secret, signal }) {
+  send(message, { name, secret, signal, proxy }) {
     const { news, cluster, key, endedMs, link } = message
     const status = news === 'over' ? 'resolved' : 'firing'
     const alert = alertOf(message)
@@ -39,7 +39,7 @@ export const webhook: ChannelKind = {
         },
       ],
     }
-    return request(secret, body, signal)
+    return request(secret, body, signal, proxy)
   },
 }
 
@@ -48,10 +48,10 @@ export const alertmanager: ChannelKind = {
   repeat: post,
 }
 
-function post(messages: readonly Message[], { secret, signal }: Destination): Promise<void> {
+function post(messages: readonly Message[], { secret, signal, proxy }: Destination): Promise<void> {
   const url = new URL(secret)
   url.pathname = url.pathname.replace(/(\/api\/v2\/alerts)?\/*$/, '/api/v2/alerts')
-  return request(url, messages.flatMap(postableAlerts), signal)
+  return request(url, messages.flatMap(postableAlerts), signal, proxy)
 }
 
 /** Alertmanager knows an alert by its labels. So when a warning becomes critical, the warning ends. */

@@ -2,16 +2,23 @@
 import type { IncomingMessage } from 'node:http'
 
 import { retryAfterMs, send } from '../../../common/http/call.ts'
+import { agentFor, type ProxySettings } from '../../../common/http/proxy.ts'
 import { DeliveryError } from './channel.ts'
 
 const MAX_REST_MS = 3_600_000
 
 /** Posts `body` as JSON. Without a body, the request is a GET. */
-export async function request(url: string | URL, body: unknown, signal: AbortSignal): Promise<void> {
+export async function request(
+  url: string | URL,
+  body: unknown,
+  signal: AbortSignal,
+  proxy?: ProxySettings,
+): Promise<void> {
   const target = new URL(url)
   const response = await send(target, {
     headers: { 'user-agent': 'brokerkit', ...(body !== undefined && { 'content-type': 'application/json' }) },
     body: JSON.stringify(body),
+    agent: agentFor(target, proxy),
     signal,
   })
   const status = response.statusCode!

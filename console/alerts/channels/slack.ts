@@ -10,7 +10,7 @@ const ZERO_WIDTH_SPACE = '\u200B'
 
 export const slack: ChannelKind = {
   restMs: 1_000,
-  send(message, { secret, signal }) {
+  send(message, { secret, signal, proxy }) {
     const words = wordsOf(message)
     const { state, subject, lines, command } = words
     const { link } = message
@@ -22,7 +22,12 @@ export const slack: ChannelKind = {
       ...(link === null ? [] : [markup(`<${escaped(link).replaceAll('|', '%7C')}|Open the web UI>`)]),
     ]
     const text = fitted(withoutMentions(`${titleOf(words)}\n${bodyOf(words, link)}`), MAX_TEXT_CHARS)
-    return request(secret, { text, mrkdwn: false, unfurl_links: false, unfurl_media: false, blocks }, signal)
+    return request(
+      secret,
+      { text, mrkdwn: false, unfurl_links: false, unfurl_media: false, blocks },
+      signal,
+      proxy,
+    )
   },
 }
 

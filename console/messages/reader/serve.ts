@@ -2,6 +2,7 @@
 import { Cluster, type ClusterOptions } from '../../../client/cluster.ts'
 import { ClientProperties, clusterOptionsOf } from '../../../client/properties.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
+import type { BearerLogin } from '../../../common/security/log-in.ts'
 import { SchemaRegistry } from '../../../schemas/serdes/registry-client.ts'
 import { isBesideBrokers, registryOptionsOf } from '../../../schemas/serdes/registry-properties.ts'
 import { Refusal } from '../../http/handler.ts'
@@ -21,20 +22,30 @@ const WORK: {
 /** A visitor waits, and a search goes on without the registry. */
 const REGISTRY_MS = 4000
 
-const running = new Map<number, { readonly items: AsyncGenerator; readonly over: AbortController }>()
+interface Running {
+  readonly items: AsyncGenerator
+  readonly over: AbortController
+  token?: string | undefined
+}
+
+const running = new Map<number, Running>()
 
 export async function serve(order: Order): Promise<Answer | undefined> {
   const { id } = order
   if ('job' in order) {
     const over = new AbortController()
-    running.set(id, { items: itemsOf(order.job, over.signal), over })
+    const login = async (): Promise<BearerLogin> => ({ mechanism: 'OAUTHBEARER', token: job.token! })
+    const job: Running = { items: itemsOf(order.job, over.signal, order.token ? login : undefined), over }
+    running.set(id, job)
   } else if (order.step === 'cancel') {
     running.get(id)?.over.abort()
     running.delete(id)
     return undefined
   }
   try {
-    return { id, result: await running.get(id)!.items.next() }
+    const job = running.get(id)!
+    job.token = order.token
+    return { id, result: await job.items.next() }
   } catch (error) {
     if (error instanceof Refusal) return { id, failure: { code: error.code, message: error.message } }
     if (error instanceof KafkaError) return { id, failure: { code: 'kafka', message: error.text } }
@@ -42,8 +53,15 @@ export async function serve(order: Order): Promise<Answer | undefined> {
   }
 }
 
-async function* itemsOf<Kind extends keyof Jobs>(job: Job<Kind>, signal: AbortSignal): AsyncGenerator {
-  const options = await clusterOptionsOf(new ClientProperties(job.properties))
+async function* itemsOf<Kind extends keyof Jobs>(
+  job: Job<Kind>,
+  signal: AbortSignal,
+  login: ClusterOptions['login'],
+): AsyncGenerator {
+  const options = {
+    ...(await clusterOptionsOf(new ClientProperties(job.properties))),
+    ...(login && { login }),
+  }
   const registry = await registryOf(job, options)
   signal.throwIfAborted()
   const cluster = new Cluster({ ...options, onWarning: () => {} })
@@ -59,7 +77,12 @@ async function registryOf(
   cluster: ClusterOptions,
 ): Promise<SchemaRegistry | undefined> {
   if (registry === undefined) return undefined
-  const all = new ClientProperties({ ...properties, ...registry.properties })
+  // A visitor's token is not among the properties. The registry inherits it from `cluster`.
+  const lacksLogin = cluster.login !== undefined && properties['sasl.mechanism'] === undefined
+  const own = Object.entries(registry.properties).filter(
+    ([, value]) => !lacksLogin || !/^SASL_\w*INHERIT$/.test(value),
+  )
+  const all = new ClientProperties({ ...properties, ...Object.fromEntries(own) })
   const isTrusted = registry.isOurs || isBesideBrokers(all, cluster)
   const options = await registryOptionsOf(all, { cluster: isTrusted ? cluster : undefined })
   return options && new SchemaRegistry({ ...options, timeoutMs: REGISTRY_MS })

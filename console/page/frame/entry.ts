@@ -1,8 +1,8 @@
 /** Gets the session when the page opens, and keeps it true. */
-import { signal } from '@preact/signals'
+import { effect, signal } from '@preact/signals'
 
-import { logIn } from '../../api/session.ts'
-import { asFailed, ask, type Failed, sessionDoubt } from '../kit/client.ts'
+import { logIn, SIGN_ON } from '../../api/session.ts'
+import { asFailed, ask, Failed, sessionDoubt } from '../kit/client.ts'
 import { interruption } from '../kit/live.ts'
 import { loadSession, session } from '../kit/session.ts'
 import { toast } from '../kit/toast.tsx'
@@ -11,6 +11,18 @@ import { toast } from '../kit/toast.tsx'
 export const entryError = signal<Failed | null>(null)
 
 const RETRY_MS = 2000
+/** A session that is lost again within this time would make the browser go round in circles. */
+const RESUME_MS = 20_000
+const RESUMED = 'brokerkit-resumed'
+const LOST_TWICE =
+  'The console has lost your session twice. If a load balancer is in front of it, turn on sticky sessions there.'
+
+/** The link that begins single sign-on, and leads back to the present view. */
+export function signOnUrl(pageUrl: string): string {
+  // The provider knows only that address, and the cookie of a login must be there.
+  if (new URL(pageUrl).origin !== location.origin) return pageUrl + location.hash
+  return `api/${SIGN_ON}?view=${encodeURIComponent(location.hash.slice(1))}`
+}
 
 export function enter(): void {
   void begin()
@@ -39,6 +51,23 @@ async function begin(): Promise<void> {
   }
   if (refusal && session.value.visitor) toast(refusal.message, 'warning')
   entryError.value = session.value.visitor ? null : refusal
+  if (link === undefined) resuming ??= effect(resume)
+}
+
+let resuming: (() => void) | undefined
+let isLeaving = false
+
+/** The provider usually still knows the visitor, and sends the browser straight back. */
+function resume(): void {
+  const { signOn } = session.value!
+  if (signOn?.isLost !== true || isLeaving) return
+  if (Date.now() - Number(sessionStorage.getItem(RESUMED)) < RESUME_MS) {
+    entryError.value = new Failed('login', LOST_TWICE)
+    return
+  }
+  isLeaving = true
+  sessionStorage.setItem(RESUMED, String(Date.now()))
+  location.assign(signOnUrl(signOn.pageUrl))
 }
 
 function checkSession(): void {

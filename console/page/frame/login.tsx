@@ -14,7 +14,7 @@ import {
   useAction,
 } from '../kit/index.ts'
 import { request } from '../kit/session.ts'
-import { entryError } from './entry.ts'
+import { entryError, signOnUrl } from './entry.ts'
 
 export function Brand() {
   return (
@@ -60,13 +60,23 @@ function useCredentials() {
   return { fields, send }
 }
 
+/** It is a link, because the page's policy lets no form lead to another site. */
+function SignOnLink() {
+  const { signOn } = session.value!
+  return signOn ? (
+    <a class="button primary" href={signOnUrl(signOn.pageUrl)}>
+      Log in with single sign-on
+    </a>
+  ) : null
+}
+
 export function Login() {
-  const { login, place, cluster } = session.value!
+  const { login, place, cluster, signOn } = session.value!
   const { fields, send } = useCredentials()
   const action = useAction(send)
   useEffect(() => {
     document.title = `Log in · ${cluster}`
-    document.querySelector('input')?.focus()
+    document.querySelector<HTMLElement>('a.button, input')?.focus()
   }, [])
   const submit = (event: Event): void => {
     event.preventDefault()
@@ -77,11 +87,21 @@ export function Login() {
       <form class="card" onSubmit={submit}>
         <Brand />
         <h1>Log in</h1>
-        {login === 'kafka' && <p class="muted">You will see and do what your Kafka user may.</p>}
+        <SignOnLink />
+        {signOn?.logOutUrl && (
+          <p class="muted">
+            You have logged out here. <a href={signOn.logOutUrl}>Log out at your identity provider too</a>
+          </p>
+        )}
+        {login === 'kafka' && (
+          <p class="muted">
+            {signOn ? 'Or log in with a password.' : 'You will see and do what your Kafka user may.'}
+          </p>
+        )}
         {login !== 'link' && fields}
         <ErrorNotice error={action.error ?? entryError.value ?? undefined} />
         {login !== 'link' && (
-          <Button submit kind="primary" busy={action.isBusy}>
+          <Button submit {...(!signOn && { kind: 'primary' })} busy={action.isBusy}>
             Log in
           </Button>
         )}
@@ -131,6 +151,7 @@ function Permit({ login, lock, answer }: NonNullable<typeof request.value>) {
       {login && isKafka && (
         <p class="muted">The console asks the brokers in your name, so the cluster’s ACLs apply.</p>
       )}
+      {login && <SignOnLink />}
       {login && fields}
     </Dialog>
   )
