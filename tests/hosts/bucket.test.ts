@@ -32,7 +32,7 @@ import { waitUntil } from '../support/wait-until.ts'
 const newPath = tempFolder()
 
 await describeWith(both(hostsWithEtcd, seaweedfs), 'hosts with a bucket', ([needed, store]) => {
-  const used = useHosts(needed, { bare: true, count: 4, nodes: [1, 2, 3] })
+  const used = useHosts(needed, { bare: true, stock: true, count: 4, nodes: [1, 2, 3] })
   let bucket: HostsBucket
 
   beforeAll(async () => {

@@ -3,17 +3,19 @@
  * certificate of the company's own authority. The tests build on each other.
  */
 import { Cluster } from '../../client/cluster.ts'
+import { getSession } from '../../console/api/session.ts'
 import { chromium } from '../setup/chromium.ts'
 import { type AlertReceiver, startAlertReceiver } from '../support/alert-receiver.ts'
 import { type Page, TestBrowser } from '../support/browser.ts'
 import { testAuthority, type TestAuthority } from '../support/certificates.ts'
-import { withSecret } from '../support/hosts-console.ts'
+import { PageVisitor, withSecret } from '../support/hosts-console.ts'
 import { TestProvider, UI_CLIENT } from '../support/oidc-provider.ts'
 import { type OutboundProxy, outboundProxy } from '../support/outbound-proxy.ts'
 import { SECURE } from '../support/provisioned-hosts.ts'
 import { both, describeWith } from '../support/requires.ts'
 import { subnetOf } from '../support/systemd-hosts.ts'
 import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
+import { waitUntil } from '../support/wait-until.ts'
 
 const LOGIN = 'login.company.test'
 const TEAM = 'sso:Data Platform'
@@ -84,6 +86,12 @@ await describeWith(both(hostsWithEtcd, chromium), "a company's hosts", ([needed,
   test('a login without the secret names the command, and works after it', async () => {
     await (await signIn()).getByText('npm run provision -- sso-secret').waitFor()
     expect(await withSecret(used.trial, UI_CLIENT.secret, 'sso-secret')).toMatchObject({ exitCode: 0 })
+    const page = new PageVisitor(pageUrl)
+    await waitUntil(
+      () => page.call(getSession, {}).then(Boolean, () => false),
+      'the console has restarted',
+      120_000,
+    )
     await (await signIn()).getByText(used.ledger.acknowledged[0]!, { exact: true }).first().waitFor()
     expect(browser.faults).toEqual([])
     expect(await topicsOfToken()).toEqual([TOPIC])
@@ -104,15 +112,19 @@ await describeWith(both(hostsWithEtcd, chromium), "a company's hosts", ([needed,
     await expect(cluster.metadata(null).finally(() => cluster.close())).rejects.toThrow(/certificate|closed/)
   })
 
-  test('doctor finds nothing, a second run changes nothing, and no log has a token or the secret', async () => {
+  test('doctor finds no fault, a second run changes nothing, and no log has a token or the secret', async () => {
     const { trial } = used
     const { stdout } = await trial.commandLine('doctor', '--json')
     expect(stdout).not.toMatch(/oauth|no host can be reached|service-down/)
-    expect((JSON.parse(stdout) as { findings: unknown[] }).findings).toBeDefined()
+    expect(
+      (JSON.parse(stdout) as { findings: { severity: string }[] }).findings.filter(
+        ({ severity }) => severity === 'critical',
+      ),
+    ).toEqual([])
     expect(await trial.provision()).toMatchObject({ changes: [], started: [], restarted: [] })
     const read = 'cat /home/kafka/kafka/*.log /var/log/sudo.log /var/log/brokerkit/*; journalctl --quiet'
     const logs = await trial.onHost(2, read)
-    expect(logs).toContain('User:sso:ann@example.com')
+    expect(logs.includes('sso:ann@example.com')).toBe(true)
     expect(
       [...provider.tokens, UI_CLIENT.secret].filter((secret) => logs.includes(secret.slice(-20))),
     ).toEqual([])

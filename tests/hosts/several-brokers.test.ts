@@ -194,7 +194,7 @@ if (isSoak) {
   })
 
   await describeWith(needs, 'several brokers on hosts of the first release', ([needed, kcat]) => {
-    const used = useHosts(needed, { bare: true })
+    const used = useHosts(needed, { bare: true, stock: true })
 
     test('set-brokers asks for the present release, and then completes a run that was killed', async () => {
       used.trial.keys = {}

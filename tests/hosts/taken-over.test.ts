@@ -22,7 +22,7 @@ import { waitUntil } from '../support/wait-until.ts'
 const newPath = tempFolder()
 
 await describeWith(both(hostsWithEtcd, kcatProgram), 'hosts of the first release', ([needed, kcat]) => {
-  const used = useHosts(needed, { bare: true })
+  const used = useHosts(needed, { bare: true, stock: true })
 
   const former = newPath('former-release')
   const runSecure = async (options: Parameters<typeof secure.perform>[1]) =>

@@ -27,7 +27,7 @@ interface Ran {
 }
 
 await describeWith(hostsWithEtcd, 'a team', (needed) => {
-  const used = useHosts(needed, { bare: true })
+  const used = useHosts(needed, { bare: true, stock: true })
   const [kit, first, second, origin, ann, bob, home] = [
     'kit',
     '5d4c42a',

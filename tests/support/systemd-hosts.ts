@@ -42,6 +42,7 @@ export class SystemdHost {
   volume: string | undefined
   /** More such devices. */
   readonly furtherVolumes: string[] = []
+  isHardened = false
   readonly #machine: string
   #nspawn: ChildProcess | undefined
   #exited: Promise<void> = Promise.resolve()
@@ -189,6 +190,8 @@ export interface HostsOptions {
   readonly volumes?: ReadonlyMap<number, number>
   /** How many more volumes of that size each of these hosts gets. */
   readonly furtherVolumes?: number
+  /** No host is hardened. Releases before 0.6 cannot provision such a host. */
+  readonly stock?: true
 }
 
 export class SystemdHosts {
@@ -227,7 +230,7 @@ export class SystemdHosts {
    */
   static async start(
     image: HostsImage,
-    { count = 3, volumes, furtherVolumes = 0, kept }: HostsOptions = {},
+    { count = 3, volumes, furtherVolumes = 0, kept, stock }: HostsOptions = {},
   ): Promise<SystemdHosts> {
     const folder = await mkdtemp(path.join(tmpdir(), 'brokerkit-hosts-'))
     const tag = randomBytes(2).toString('hex')
@@ -243,6 +246,7 @@ export class SystemdHosts {
         bridge,
       )
     })
+    for (const host of hosts) host.isHardened = host.id === HARDENED && !stock
     const machines = new SystemdHosts(folder, bridge, subnet, image, hosts)
     try {
       if (kept === undefined) await makeKey(machines.identityFile, 'tests')
@@ -317,7 +321,7 @@ async function prepare(
     'home/ubuntu/.ssh/authorized_keys': await readFile(`${identityFile}.pub`, 'utf8'),
   })
   await execa('chroot', [host.root, 'chown', '-R', 'ubuntu:ubuntu', '/home/ubuntu/.ssh'])
-  if (host.id === HARDENED) await harden(host.root)
+  if (host.isHardened) await harden(host.root)
   await execa('systemd-machine-id-setup', [`--root=${host.root}`])
   const key = path.join(host.root, 'etc/ssh/ssh_host_ed25519_key')
   await execa('sh', ['-c', 'rm -f "$1"/etc/ssh/ssh_host_*', 'sh', host.root])

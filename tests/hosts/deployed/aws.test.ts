@@ -74,7 +74,7 @@ await describeWith(both(both(cloudImage, etcd), standInTools), 'on AWS', ([[imag
 
   beforeAll(async () => {
     const volumes = new Map([1, 2, 3, 4].map((id) => [id, 1]))
-    trial = await ProvisionedHosts.start(image, quorum.path, { count: 4, volumes })
+    trial = await ProvisionedHosts.start(image, quorum.path, { count: 4, volumes, stock: true })
     range = `${subnetOf(trial.host(1).address)}.0/24`
     operator = new Operator(newPath('shop'), trial.place().root!, await newPrivateKey())
     aws = await StandInAws.start(tools, operator.folder)

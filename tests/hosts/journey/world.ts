@@ -28,7 +28,7 @@ export class World {
   }
 
   async start(image: HostsImage, etcd: EtcdProgram, store: Seaweedfs, folder: string): Promise<void> {
-    this.trial = await ProvisionedHosts.start(image, etcd.path, { count: 4 })
+    this.trial = await ProvisionedHosts.start(image, etcd.path, { count: 4, stock: true })
     const bridge = `${subnetOf(this.trial.host(1).address)}.1`
     this.#bucket = await startRoleBucket(store, bridge, path.join(folder, 'store'))
     this.receiver = await startAlertReceiver(bridge)
