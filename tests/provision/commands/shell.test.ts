@@ -1,7 +1,19 @@
 import { execFileSync } from 'node:child_process'
+import { mkdirSync, writeFileSync } from 'node:fs'
 
-import { asRoot, asUser, command, commandLine, quote, script } from '../../../provision/commands/shell.ts'
+import {
+  asRoot,
+  asUser,
+  command,
+  commandLine,
+  PRELUDE,
+  quote,
+  script,
+} from '../../../provision/commands/shell.ts'
 import * as fc from '../../support/fast-check.ts'
+import { tempFolder } from '../../support/temp-folder.ts'
+
+const newPath = tempFolder()
 
 test('a shell returns every quoted word unchanged', () => {
   const words = fc.array(
@@ -37,7 +49,7 @@ test('a NUL byte is refused', () => {
 })
 
 test('values are passed to a script as arguments, never inserted into its text', () => {
-  expect(commandLine(script('echo "$1"', '$(reboot)'))).toBe(`sh -euc 'echo "$1"' sh '$(reboot)'`)
+  expect(commandLine(script('echo "$1"', '$(reboot)'))).toBe(`sh -euc '${PRELUDE}echo "$1"' sh '$(reboot)'`)
 })
 
 test('a script stops at its first failure and at an unset variable', () => {
@@ -57,4 +69,17 @@ test('commands for root use sudo without a prompt, and those for other users run
     'sudo -n -- systemctl daemon-reload',
   )
   expect(commandLine(asUser('kafka', command('id')))).toBe('sudo -n -- runuser --user kafka -- id')
+})
+
+test.each([
+  ['sync (GNU coreutils) 9.1', '0022\nfile\n'],
+  ['sync (uutils coreutils) 0.8.0', '0022\n-f file\n'],
+])('a script has its own mask, and never flushes all file systems: %s', (version, printed) => {
+  const folder = newPath(version)
+  mkdirSync(folder)
+  const fake = `#!/bin/sh\nif [ "$1" = --version ]; then echo '${version}'; else echo "$@"; fi\n`
+  writeFileSync(`${folder}/sync`, fake, { mode: 0o755 })
+  const line = `umask 027; ${commandLine(script('umask; sync "$1"', 'file'))}`
+  const env = { PATH: `${folder}:/usr/bin:/bin` }
+  expect(execFileSync('/bin/sh', ['-c', line], { encoding: 'utf8', env })).toBe(printed)
 })
