@@ -10,12 +10,15 @@ import { allChecked } from '../../client/errors.ts'
 import { claimsOf } from '../../common/security/token-names.ts'
 import { listAudit } from '../../console/api/session.ts'
 import { newKey } from '../../console/settings-file.ts'
+import { registryKeys } from '../../provision/cluster-file/companions/schemas.ts'
 import { issuersOf, signOnOf } from '../../provision/cluster-file/oauth.ts'
 import { wantedTeamAcls } from '../../provision/users/rights.ts'
+import { type RunningRegistry, startRegistry } from '../../schemas/registry/start.ts'
 import { accessibilityFaults, describeInBrowser, type Page } from '../support/browser.ts'
 import { InProcessCluster } from '../support/in-process-cluster.ts'
 import { ADMIN, saslSettings } from '../support/logins.ts'
 import { TestProvider, UI_CLIENT } from '../support/oidc-provider.ts'
+import { askRegistry } from '../support/registry.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { startTestConsole, type TestConsole } from '../support/test-console.ts'
 import { waitUntil } from '../support/wait-until.ts'
@@ -34,6 +37,7 @@ await describeInBrowser('single sign-on', (open) => {
   let brokers: InProcessCluster
   let consoles: TestConsole[]
   let writer: WireClient
+  let registry: RunningRegistry
   let pageUrl: string
   /** The proxy's choice of a console for a path. */
   let nodeFor: (path: string) => number
@@ -71,11 +75,17 @@ await describeInBrowser('single sign-on', (open) => {
     )
     admin.close()
     writer = WireClient.secure([brokers.address(1)], { login: ADMIN })
+    const kafka = { bootstrap: brokers.address(1), login: ADMIN }
+    registry = await startRegistry({ kafka, listeners: [{ host: '127.0.0.1', port: 0 }] })
+    await registry.ready
     const options = {
       bootstrap: brokers.address(1),
       secure: ADMIN,
       path: '/kafka/',
-      settings: { web: { publicUrl: pageUrl, signOn: signOnOf({ oauth, teams: TEAMS })! } },
+      settings: {
+        kafka: registryKeys(Number(new URL(registry.url).port), true),
+        web: { publicUrl: pageUrl, signOn: signOnOf({ oauth, teams: TEAMS })! },
+      },
       secrets: { key: newKey(), clientSecrets: { [UI_CLIENT.id]: UI_CLIENT.secret } },
     }
     consoles = await Promise.all([1, 2, 3].map(() => startTestConsole(options)))
@@ -86,7 +96,7 @@ await describeInBrowser('single sign-on', (open) => {
     provider.people.set('ann', ['payments'])
   })
   afterAll(async () => {
-    await Promise.all([writer.close(), ...consoles.map((one) => one.stop())])
+    await Promise.all([writer.close(), registry.stop(), ...consoles.map((one) => one.stop())])
     await brokers.stop()
     provider.stop()
     proxy.close().closeAllConnections()
@@ -137,6 +147,22 @@ await describeInBrowser('single sign-on', (open) => {
     const page = await finish(await begin(), 'bob')
     await topicLink(page, 'payments').waitFor()
     expect(await topicLink(page, 'salaries').count()).toBe(1)
+  })
+
+  test("records and schemas are read with the person's token", async () => {
+    for (const topic of ['payments', 'salaries'])
+      await askRegistry(
+        registry.url,
+        `POST /subjects/${topic}-value/versions`,
+        { schema: '"string"' },
+        `${ADMIN.user}:${ADMIN.password}`,
+      )
+    await writer.produce('payments', 0, ['record 0'])
+    const page = await finish(await begin('#/topics/payments/messages'))
+    await expectText(page, /^record 0$/)
+    await page.goto(`${pageUrl}#/schemas`)
+    await expectText(page, 'payments-value')
+    expect(await page.getByText('salaries-value').count()).toBe(0)
   })
 
   test('a refused person sees which claims came', async () => {

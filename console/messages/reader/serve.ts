@@ -56,13 +56,13 @@ export async function serve(order: Order): Promise<Answer | undefined> {
 async function* itemsOf<Kind extends keyof Jobs>(
   job: Job<Kind>,
   signal: AbortSignal,
-  login: ClusterOptions['login'],
+  bearer: (() => Promise<BearerLogin>) | undefined,
 ): AsyncGenerator {
   const options = {
     ...(await clusterOptionsOf(new ClientProperties(job.properties))),
-    ...(login && { login }),
+    ...(bearer && { login: bearer }),
   }
-  const registry = await registryOf(job, options)
+  const registry = await registryOf(job, options, bearer)
   signal.throwIfAborted()
   const cluster = new Cluster({ ...options, onWarning: () => {} })
   signal.addEventListener('abort', () => cluster.close())
@@ -75,15 +75,15 @@ async function* itemsOf<Kind extends keyof Jobs>(
 async function registryOf(
   { registry, properties }: Job,
   cluster: ClusterOptions,
+  bearer: (() => Promise<BearerLogin>) | undefined,
 ): Promise<SchemaRegistry | undefined> {
   if (registry === undefined) return undefined
-  // A visitor's token is not among the properties. The registry inherits it from `cluster`.
-  const lacksLogin = cluster.login !== undefined && properties['sasl.mechanism'] === undefined
-  const own = Object.entries(registry.properties).filter(
-    ([, value]) => !lacksLogin || !/^SASL_\w*INHERIT$/.test(value),
-  )
-  const all = new ClientProperties({ ...properties, ...Object.fromEntries(own) })
+  const given = Object.entries({ ...properties, ...registry.properties })
+  // These values would look for a token among the properties.
+  const kept = given.filter(([, value]) => bearer === undefined || !/^SASL_\w*INHERIT$/.test(value))
+  const all = new ClientProperties(kept)
   const isTrusted = registry.isOurs || isBesideBrokers(all, cluster)
   const options = await registryOptionsOf(all, { cluster: isTrusted ? cluster : undefined })
-  return options && new SchemaRegistry({ ...options, timeoutMs: REGISTRY_MS })
+  const login = kept.length < given.length ? bearer : options?.login
+  return options && new SchemaRegistry({ ...options, login, timeoutMs: REGISTRY_MS })
 }
