@@ -287,8 +287,8 @@ const ENTRIES = {
     severity: 'warning',
     cause: 'the identity provider is down, or the node cannot reach it or does not trust its certificate.',
     why: 'the broker refuses tokens that are signed with a key that it does not have.',
-    cure: (on) =>
-      cure`check oauth and proxy in cluster.yaml, then try it from the node: [[${on} curl -sS URL]]`,
+    cure: () =>
+      cure`check oauth and proxy in cluster.yaml. This tries the provider from each node, and prints why it fails: [[${APPLY}]]`,
   },
   'quorum-full': {
     severity: 'critical',

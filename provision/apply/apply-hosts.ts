@@ -33,6 +33,7 @@ import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
 import { plannedMode, processesOf } from '../plan/plan.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 import { wantedCompanions } from '../steps/companions/list.ts'
+import { unreachableIssuers } from '../steps/oauth-keys.ts'
 import { withTopicsFirst } from './topics-first.ts'
 
 export interface ProvisionHostsResult {
@@ -137,6 +138,7 @@ export async function provisionHosts(
       )
       const bootstrap = bootstrapOf(target.inventory)
       const others = bootstrapByListener(target.inventory)
+      const ofIssuers = await unreachableIssuers(hosts, settingsOf(target))
       const { firstUser, remarks = [] } = look.users ?? {}
       const users =
         firstUser === undefined ? { remarks } : await admitFirstUser(hosts, target, firstUser, roll)
@@ -150,7 +152,12 @@ export async function provisionHosts(
         risks,
         ...sorted(deeds),
         ...users,
-        remarks: [...users.remarks, ...(look.applyRemarks ?? []), ...unencrypted(hosts, target)],
+        remarks: [
+          ...users.remarks,
+          ...(look.applyRemarks ?? []),
+          ...unencrypted(hosts, target),
+          ...ofIssuers,
+        ],
         ...(serviceFailures.length > 0 && { serviceFailures }),
         ...(connectFailures.length > 0 && { connectFailures }),
       }

@@ -10,6 +10,8 @@ import { asUser, command, script, type Command } from './shell.ts'
 function node(home: string, user: string, ...words: readonly string[]): Command {
   const variables = [
     ...compiledIn(`${home}/current`),
+    // As in the units.
+    'NODE_USE_SYSTEM_CA=1',
     `${PROPERTIES_VARIABLE}=${home}/config/server.properties`,
   ]
   return asUser(user, command('env', ...variables, `${home}/current/bin/node`, ...words))

@@ -97,6 +97,7 @@ const ENTRY_POINTS = [
   'provision/on-host/ask-registry.ts',
   'provision/on-host/ask-mirror.ts',
   'provision/on-host/quorum-view.ts',
+  'provision/on-host/oauth-keys.ts',
   CHECK_PROGRAM,
 ]
 const UNITS = ['systemd/broker.service', 'systemd/quorum.service']

@@ -35,6 +35,14 @@ await describeWith(both(hostsWithEtcd, chromium), "a company's hosts", ([needed,
     await Promise.all([browser?.close(), receiver?.close()])
   })
 
+  /** Does what update-ca-certificates does, which the image lacks. */
+  function trustCompany(id: number): Promise<string> {
+    return used.trial.onHost(
+      id,
+      `mkdir -p /etc/ssl/certs; echo '${authority.certificate}' > /etc/ssl/certs/company.pem`,
+    )
+  }
+
   async function signIn(): Promise<Page> {
     const page = await browser.open(`${pageUrl}#/topics/${TOPIC}/messages`, {
       otherOrigin: provider.issuer,
@@ -50,7 +58,7 @@ await describeWith(both(hostsWithEtcd, chromium), "a company's hosts", ([needed,
   async function topicsOfToken(): Promise<(string | null)[]> {
     const login = { mechanism: 'OAUTHBEARER', token: provider.tokens.at(-2)! } as const
     const tls = { ca: (await used.trial.firstUser()).authority }
-    const cluster = new Cluster({ bootstrap: used.trial.bootstrap, tls, login })
+    const cluster = new Cluster({ bootstrap: used.trial.bootstrap[2]!, tls, login })
     return (await cluster.metadata(null).finally(() => cluster.close())).topics.map(({ name }) => name)
   }
 
@@ -64,8 +72,7 @@ await describeWith(both(hostsWithEtcd, chromium), "a company's hosts", ([needed,
     proxy = await outboundProxy(`${subnetOf(trial.host(1).address)}.1`)
     receiver = await startAlertReceiver()
     browser = await TestBrowser.start(program)
-    const install = `umask 022; mkdir -p /etc/ssl/certs; echo '${authority.certificate}' > /etc/ssl/certs/company.pem`
-    await Promise.all(trial.nodes.map((id) => trial.onHost(id, install)))
+    await Promise.all([1, 2].map(trustCompany))
     const ui = { clientId: UI_CLIENT.id, scope: 'email groups' }
     trial.keys = {
       ...SECURE,
@@ -76,9 +83,14 @@ await describeWith(both(hostsWithEtcd, chromium), "a company's hosts", ([needed,
       alerts: { channels: { ops: { kind: 'webhook', secret: 'ops' } } },
       schemas: true,
     }
-    expect((await trial.provision()).remarks).toContainEqual(
-      expect.stringContaining('provision -- sso-secret'),
+    expect((await trial.provision()).remarks).toEqual(
+      expect.arrayContaining([
+        expect.stringContaining('provision -- sso-secret'),
+        expect.stringMatching(/^node 3 cannot fetch the keys of .*update-ca-certificates.*-- restart/),
+      ]),
     )
+    await trustCompany(3)
+    await trial.restart({}, 3)
     await used.openLedger()
     await used.ledger.write(1)
   })
@@ -115,13 +127,15 @@ await describeWith(both(hostsWithEtcd, chromium), "a company's hosts", ([needed,
   test('doctor finds no fault, a second run changes nothing, and no log has a token or the secret', async () => {
     const { trial } = used
     const { stdout } = await trial.commandLine('doctor', '--json')
-    expect(stdout).not.toMatch(/oauth|no host can be reached|service-down/)
+    expect(stdout).not.toMatch(/no host can be reached|service-down/)
     expect(
       (JSON.parse(stdout) as { findings: { severity: string }[] }).findings.filter(
         ({ severity }) => severity === 'critical',
       ),
     ).toEqual([])
-    expect(await trial.provision()).toMatchObject({ changes: [], started: [], restarted: [] })
+    const again = await trial.provision()
+    expect(again).toMatchObject({ changes: [], started: [], restarted: [] })
+    expect(again.remarks.join()).not.toMatch(/keys of|sso-secret/)
     const read = 'cat /home/kafka/kafka/*.log /var/log/sudo.log /var/log/brokerkit/*; journalctl --quiet'
     const logs = await trial.onHost(2, read)
     expect(logs.includes('sso:ann@example.com')).toBe(true)

@@ -191,20 +191,23 @@ function timeOf(seconds: number): string {
   return new Date(seconds * 1000).toJSON()
 }
 
-export interface ProviderKeysOptions {
+export interface KeySource {
   readonly url: URL
   /** `url` is that of an issuer, whose OpenID configuration names the keys. */
   readonly discovers?: boolean
+  readonly proxy?: ProxySettings | undefined
+  readonly clock: Clock
+  /** Ends the fetching. */
+  readonly signal: AbortSignal
+}
+
+export interface ProviderKeysOptions extends KeySource {
   /** The setting that has `url`. */
   readonly setting?: string
-  readonly proxy?: ProxySettings | undefined
   /** Where the last keys are kept, for a start while the provider does not answer. */
   readonly copy?: { readonly files: Files; readonly path: string } | undefined
   readonly refreshMs: number
-  readonly clock: Clock
   readonly logger: Logger
-  /** Ends the fetching. */
-  readonly signal: AbortSignal
 }
 
 /** The public keys of an identity provider (its JWKS). While the provider does not answer, the last keys stay valid. */
@@ -257,10 +260,10 @@ export class ProviderKeys {
   }
 
   async #load(): Promise<void> {
-    const { url, discovers, logger, signal, setting = 'sasl.oauthbearer.jwks.endpoint.url' } = this.#options
+    const { url, logger, signal, setting = 'sasl.oauthbearer.jwks.endpoint.url' } = this.#options
     try {
-      const bytes = await download(discovers ? await discover(this.#options) : url, this.#options)
-      this.#keys = parseKeys(bytes)
+      const { keys, bytes } = await fetchKeys(this.#options)
+      this.#keys = keys
       this.#failure = undefined
       await this.#writeCopy(bytes)
     } catch (error) {
@@ -293,6 +296,11 @@ export class ProviderKeys {
   }
 }
 
+export async function fetchKeys(source: KeySource): Promise<{ keys: JWTVerifyGetKey; bytes: Buffer }> {
+  const bytes = await download(source.discovers ? await discover(source) : source.url, source)
+  return { keys: parseKeys(bytes), bytes }
+}
+
 function parseKeys(bytes: Buffer): JWTVerifyGetKey {
   try {
     return createLocalJWKSet(JSON.parse(decodeText(bytes)) as JSONWebKeySet)
@@ -301,7 +309,7 @@ function parseKeys(bytes: Buffer): JWTVerifyGetKey {
   }
 }
 
-async function discover(options: ProviderKeysOptions): Promise<URL> {
+async function discover(options: KeySource): Promise<URL> {
   const address = new URL(`${options.url.href.replace(/\/$/, '')}/.well-known/openid-configuration`)
   const text = decodeText(await download(address, options))
   try {
@@ -313,7 +321,7 @@ async function discover(options: ProviderKeysOptions): Promise<URL> {
   throw new Error('the OpenID configuration has no https:// URL in jwks_uri; set jwksUrl')
 }
 
-async function download(url: URL, { clock, signal, proxy }: ProviderKeysOptions): Promise<Buffer> {
+async function download(url: URL, { clock, signal, proxy }: KeySource): Promise<Buffer> {
   if (url.protocol === 'file:')
     return readBody(
       createReadStream(url, { signal: AbortSignal.any([signal, AbortSignal.timeout(FETCH_TIMEOUT_MS)]) }),

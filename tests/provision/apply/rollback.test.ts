@@ -97,6 +97,17 @@ describe('with a schema registry', () => {
   })
 })
 
+test('a release without single sign-on is refused until oauth is no list', async () => {
+  const trial = await provisioned()
+  const issuers = '[{"issuer":"https://login.example.com","audiences":["kafka"],"prefix":"sso:"}]'
+  await trial.apply({ releaseId: 'r2', settings: { 'sasl.oauthbearer.issuers': issuers } })
+  const before = trial.state()
+  await expect(trial.rollBack()).rejects.toThrow('release r1 has no single sign-on')
+  expect(trial.state()).toEqual(before)
+  await trial.apply({ releaseId: 'r2' })
+  expect(await trial.rollBack()).toMatchObject({ release: 'r1' })
+})
+
 test('a release that would ignore a safer setting is refused', async () => {
   const trial = await upgraded('log.flush.interval.messages')
   const before = trial.state()
