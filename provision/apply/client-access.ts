@@ -5,7 +5,7 @@
 import { hostname } from 'node:os'
 
 import { nodeOf } from '../../broker/metadata/nodes.ts'
-import { viewCluster } from '../cluster/cluster-view.ts'
+import { viewCluster, type ClusterView } from '../cluster/cluster-view.ts'
 import { advertisedPorts, tryFrom, tryFromHere } from '../cluster/ports.ts'
 import type { Port, TryResult } from '../commands/addresses.ts'
 import { AUDIT_FOLDER } from '../commands/audit.ts'
@@ -32,6 +32,7 @@ interface Route extends ServedPort {
   readonly hasMoved?: boolean
 }
 
+type View = Pick<ClusterView, 'image'>
 type Tried = Route & { readonly result: TryResult }
 
 const ROUTES_FILE = `${AUDIT_FOLDER}/client-routes.json`
@@ -41,18 +42,30 @@ const VALID_MS = 24 * 3_600_000
 const PATIENCE_MS = { ownAddress: 15_000, other: 180_000 }
 const POLL_MS = 3_000
 
-/** Call it before `node` restarts. Throws ProvisionError if an earlier run has left another node closed to clients. */
-export async function recordClientAccess(
+/** Throws ProvisionError if clients use `node`, and an earlier run has left another node closed to them. It may wait for minutes. */
+export async function checkOtherNodes(
   hosts: readonly PlannedHost[],
   node: PlannedHost,
   options: RollOptions,
+): Promise<void> {
+  for (const other of othersOf(node, hosts)) {
+    if ((await recordedOn(other, options)).length === 0) continue
+    const view = await viewCluster(hosts[0]!, nodesOf(hosts))
+    if (portsOf(node, view).length > 0) await checkClientAccess(hosts, other, view, options)
+  }
+}
+
+/** Call it once nothing refuses the restart of `node`. */
+export async function recordClientAccess(
+  hosts: readonly PlannedHost[],
+  node: PlannedHost,
+  view: View,
+  options: RollOptions,
   services: readonly ServedPort[] = [],
 ): Promise<void> {
-  const ports = [...(await portsOf(node, hosts)), ...services]
+  const ports = [...portsOf(node, view), ...services]
   if (ports.length === 0) return
-  const others = hosts.filter(({ inventory }) => inventory.id !== node.inventory.id)
-  for (const other of others) await checkClientAccess(hosts, other, options)
-  const origins = [hostname(), ...others.map(({ inventory }) => inventory.id)]
+  const origins = [hostname(), ...othersOf(node, hosts).map(({ inventory }) => inventory.id)]
   const routes = origins.flatMap((from) =>
     ports.map((port) => ({ ...port, from, atMs: options.clock.now() })),
   )
@@ -66,13 +79,13 @@ export async function recordClientAccess(
 export async function checkClientAccess(
   hosts: readonly PlannedHost[],
   node: PlannedHost,
+  view: View,
   options: RollOptions,
 ): Promise<void> {
   const { clock, progress, acceptUnreachable } = options
   const recorded = await recordedOn(node, options)
-  if (recorded.length === 0) return
-  const ports = await portsOf(node, hosts)
-  if (ports.length === 0) return
+  const ports = portsOf(node, view)
+  if (recorded.length === 0 || ports.length === 0) return
   const routes = recorded.flatMap((route) => presentRoute(route, ports))
   const beganMs = clock.monotonicMs()
   const tell = tellNowAndThen(progress, clock)
@@ -91,8 +104,11 @@ export async function checkClientAccess(
   }
 }
 
-async function portsOf({ inventory }: Node, hosts: readonly PlannedHost[]): Promise<ServedPort[]> {
-  const { image } = await viewCluster(hosts[0]!, nodesOf(hosts))
+function othersOf(node: Node, hosts: readonly PlannedHost[]): PlannedHost[] {
+  return hosts.filter(({ inventory }) => inventory.id !== node.inventory.id)
+}
+
+function portsOf({ inventory }: Node, { image }: View): ServedPort[] {
   return image
     ? advertisedPorts(image).filter(({ broker }) => nodeOf(broker, image.brokers) === inventory.id)
     : []

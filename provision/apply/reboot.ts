@@ -25,9 +25,9 @@ import { isForeign } from '../steps/companion.ts'
 import { awaitReady, readOn, wishesOn } from '../steps/companions/host.ts'
 import { INSTALLERS } from '../steps/companions/list.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
-import type { PlannedHost } from '../steps/services.ts'
+import { nodesOf, type PlannedHost } from '../steps/services.ts'
 import { probeBrokers } from '../steps/probe.ts'
-import { checkClientAccess, recordClientAccess, type ServedPort } from './client-access.ts'
+import { checkClientAccess, checkOtherNodes, recordClientAccess, type ServedPort } from './client-access.ts'
 import { switchCompanions } from './companions.ts'
 import { controllerLast, refuseLastCopies, type RollOptions } from './roll.ts'
 import { refuseUnlessSpare, returnLeaderships, startStopped } from './start-and-stop.ts'
@@ -100,9 +100,10 @@ export async function rebootInTurn(nodes: readonly Node[], options: RebootOption
     for (const one of controllerLast(due, view.image)) {
       await locked(hosts, async (roll) => {
         await progress.step(`node ${one.inventory.id}`, async (result) => {
-          const services = options.services?.map((port) => ({ ...port, host: one.inventory.address }))
-          await recordClientAccess(hosts, one, roll, services)
+          await checkOtherNodes(hosts, one, roll)
           if (!roll.acceptUnavailable) await refuseUnlessSpare(one, hosts, places, roll, 'restarted')
+          const services = options.services?.map((port) => ({ ...port, host: one.inventory.address }))
+          await recordClientAccess(hosts, one, await viewCluster(hosts[0]!, places), roll, services)
           assertNotInterrupted()
           roll.assertLocked()
           one.host = await rebootAndReconnect(one, options, () => rebooted.push(one.inventory.id))
@@ -177,7 +178,7 @@ async function awaitServing(
       await roll.progress.step(companion.name, () => awaitReady(installer, node, wishes))
   }
   await roll.progress.step('clients', async (result) => {
-    await checkClientAccess(all, node, roll)
+    await checkClientAccess(all, node, await viewCluster(all[0]!, nodesOf(all)), roll)
     await returnLeaderships([node], roll)
     await probeBrokers([node])
     result('a test record written and read')

@@ -16,7 +16,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { ledByNode, missingLines, missingOnNode } from '../cluster/standing.ts'
 import { electPreferred } from '../cluster/broker-admin.ts'
 import { awaitServices, nodesOf, restart, type PlannedHost, type ServiceStart } from '../steps/services.ts'
-import { checkClientAccess, recordClientAccess } from './client-access.ts'
+import { checkClientAccess, checkOtherNodes, recordClientAccess } from './client-access.ts'
 import { lacksInTheWay } from '../steps/keys-before-restart.ts'
 
 export interface RollOptions {
@@ -128,8 +128,10 @@ export async function prepareRestart(
   host: PlannedHost,
   options: RollOptions,
 ): Promise<MetadataImage> {
-  await recordClientAccess(hosts, host, options)
-  return awaitSafe(hosts, host, options)
+  await checkOtherNodes(hosts, host, options)
+  const image = await awaitSafe(hosts, host, options)
+  await recordClientAccess(hosts, host, { image }, options)
+  return image
 }
 
 export function refusal(
@@ -184,8 +186,8 @@ async function awaitReturn(
       ),
     )
   }
-  await awaitServices(hosts, BROKER_UNIT, follows, clock, [host], left())
-  await checkClientAccess(hosts, host, options)
+  const view = await awaitServices(hosts, BROKER_UNIT, follows, clock, [host], left())
+  await checkClientAccess(hosts, host, view, options)
   const leads = ({ image }: ClusterView): readonly string[] => {
     if (image === undefined) return ['the quorum does not answer']
     return tell(missingOnNode(node, before, image).flatMap(([id, missing]) => missingLines(id, missing)))

@@ -89,6 +89,8 @@ export class Fate {
   readonly leaders = new Map<string, number>()
   controller = 1
   failingElections = 0
+  /** This broker runs, but is not in sync. */
+  lagging: number | undefined
   /** The control machine dies before the command with this number, counted from 1. */
   diesBefore = Infinity
   commands = 0
@@ -553,11 +555,11 @@ export class MachineInMemory implements Host {
   }
 
   #topics(alive: readonly MachineInMemory[]): [string, string][] {
-    const { topics, leaders } = this.#fate
+    const { topics, leaders, lagging } = this.#fate
     return [...topics].flatMap(([topic, assignment]): [string, string][] => [
       [`/brokers/topics/${topic}`, encodeTopic({ id: topic.padEnd(22, 'A'), assignment })],
       ...assignment.map((replicas, index): [string, string] => {
-        const isr = replicas.filter((id) => alive.some((peer) => peer.id === id))
+        const isr = replicas.filter((id) => id !== lagging && alive.some((peer) => peer.id === id))
         const leader = leaders.get(`${topic}-${index}`) ?? replicas[0]!
         const state = { leader: isr.includes(leader) ? leader : (isr[0] ?? -1), leaderEpoch: 0, isr }
         return [`/brokers/topics/${topic}/partitions/${index}/state`, encodePartitionState(state, 1)]

@@ -6,6 +6,7 @@ import { mkdirSync, utimesSync, writeFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 
 import { rebootInTurn } from '../../../provision/apply/reboot.ts'
+import { prepareRestart } from '../../../provision/apply/roll.ts'
 import { CONSOLE } from '../../../provision/cluster-file/console.ts'
 import { switchCompanion } from '../../../provision/commands/companion.ts'
 import { putPlannedWork } from '../../../provision/commands/console.ts'
@@ -160,6 +161,17 @@ describe('ports for clients', () => {
     await expect(reboot()).rejects.toThrow('--accept-unreachable')
     expect(await reboot(undefined, true)).toEqual([3, 1])
     expect(await reboot()).toHaveLength(3)
+  })
+
+  test.each([
+    ['reboot', () => reboot(2)],
+    ['roll', (hosts = trial.hosts()) => prepareRestart(hosts, hosts[1]!, trial.options())],
+  ])('a %s that was refused does not hold later runs to its ports', async (_, attempt) => {
+    trial.fate.lagging = 3
+    await expect(attempt()).rejects.toThrow('node 2 cannot be restarted')
+    trial.fate.lagging = undefined
+    servers.get(2)!.close()
+    expect(await reboot(3)).toEqual([3])
   })
 
   test('ports that nobody reached before do not count', async () => {
