@@ -123,13 +123,15 @@ function covers({ isChanging }: HostReport, { kind, about }: Finding): boolean {
 
 /** The cause of an outage ends with the outage, and not only at the next run of the timer. */
 function isOutdated(
-  { kind }: Finding,
+  { kind, about }: Finding,
   { hasEnded, causes = {} }: HostReport,
-  { report }: WatchedNode,
+  { report, brokers }: WatchedNode,
 ): boolean {
-  const isBack = report?.units && Object.values(report.units).every(({ state }) => state === 'running')
+  const extra = brokers.slice(1).find(({ id }) => String(id) === about)
+  const unitsRun = report?.units && Object.values(report.units).every(({ state }) => state === 'running')
+  const isBack = extra ? extra.isListed : hasEnded && unitsRun === true
   const kinds = [...OUTAGE_CAUSES, ...Object.values(causes).map(({ causeKind }) => causeKind)]
-  return hasEnded && isBack === true && kinds.includes(kind)
+  return isBack && kinds.includes(kind)
 }
 
 function problemOf({ kind, node, problem, ...advice }: Finding, { nodes, picture }: Scene): Problem {

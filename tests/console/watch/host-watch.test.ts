@@ -109,6 +109,22 @@ test('the cause of an outage joins its alert, and ends with it', async () => {
   expect(await after(scene)).toEqual([])
 })
 
+test('the cause of an extra broker ends when that broker is back, and gets no alert of its own', async () => {
+  const scene = await checked()
+  const serves = (isListed: boolean): void => {
+    const first = { id: 2, port: 9092, isListed: true, silence: null }
+    scene.setNode(2, { brokers: [first, { ...first, id: 1002, port: 10_092, isListed }] })
+  }
+  check(scene, 2, host(), { findings: [finding('port-taken', 2, { about: '1002' })] })
+  serves(false)
+  expect([await after(scene), scene.causes]).toEqual([
+    ['port-taken 2', 'extra-broker-missing 2'],
+    ['extra-broker-missing 2'],
+  ])
+  serves(true)
+  expect(await after(scene)).toEqual([])
+})
+
 describe('the fix in the alert of an outage', () => {
   const FAILED = unit({ active: 'failed', sub: 'failed', result: 'exit-code' })
   const said = <T extends string>(name: T, text: string) => [
