@@ -1,4 +1,8 @@
 /** The canary on real brokers, with only the console's rights. The test starts each round, and moves the canary's clock. */
+import dns from 'node:dns'
+
+import { jest } from '@jest/globals'
+
 import { createAcls, deleteAcls } from '../../../client/admin/acls.ts'
 import { alterQuotas } from '../../../client/admin/quotas.ts'
 import { listTopics } from '../../../client/admin/topics.ts'
@@ -32,7 +36,7 @@ import { readLogDirectory } from '../../../broker/storage/directories/directory-
 import { nodeFiles } from '../../../broker/storage/files.ts'
 import { ClientWatch } from '../../../console/watch/client-watch.ts'
 import { findingsOf } from '../../../diagnosis/findings.ts'
-import { failureOf } from '../../../console/canary/visit.ts'
+import { failureOf, visit } from '../../../console/canary/visit.ts'
 import { HINTS } from '../../../client/security-advice.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 
@@ -370,13 +374,16 @@ test.each([
   expect(canaryProblems(reports, nodes, PLACE).map(({ node }) => node?.id)).toEqual(named)
 })
 
-test('a name that DNS does not know gets its own alert while another node is gone', () => {
-  const failure = {
-    step: 'connect',
-    broker: 2,
-    error: 'NETWORK_EXCEPTION',
-    reason: 'The host of b2:9092 has no address in DNS.',
-  } as const
+test('a name that DNS does not know gets its own alert while another node is gone', async () => {
+  const notFound = Object.assign(new Error('not found'), { code: 'ENOTFOUND' })
+  const lookup = jest
+    .spyOn(dns, 'lookup')
+    .mockImplementation((...given) => void setImmediate(given.at(-1) as (error: Error) => void, notFound))
+  const cluster = new Cluster({ bootstrap: ['localhost:1'] })
+  const broker = { nodeId: 2, host: 'localhost', port: 1, rack: null }
+  const { failure } = await visit(cluster, broker, false, new ManualClock())
+  lookup.mockRestore()
+  await cluster.close()
   const report = { broker: 2, times: {}, isSlow: false, isWell: false, failure, failingSinceMs: 0 }
   const [found] = findingsOf(canaryProblems([report], [{ id: 2, address: '' }], PLACE), PLACE)
   expect(found!.cause).toMatch(/^DNS does not know/)
