@@ -2,7 +2,7 @@
 import { nodeOfBroker } from '../common/broker-ids.ts'
 import type { NamedNode, Problem } from './known-problems.ts'
 import type { Place } from './places.ts'
-import { causeFrom, logsAt, sinceText, verbAt } from './symptom-words.ts'
+import { causeFrom, logsAt, sinceText } from './symptom-words.ts'
 import { cure, run, say } from './steps.ts'
 import type { ErrorName } from '../common/protocol/errors.ts'
 
@@ -71,7 +71,7 @@ function ofNetwork({ step, error, reason = '' }: CanaryFailure, place: Place): P
       ...say('restore the name in DNS, or correct the advertised address'),
     }
   const isCutOff = step === 'connect' && ['NETWORK_EXCEPTION', 'REQUEST_TIMED_OUT'].includes(error)
-  return isCutOff && place.kind === 'hosts' ? run(verbAt(place, 'doctor')) : {}
+  return isCutOff && place.kind === 'hosts' ? run('npm run provision -- doctor') : {}
 }
 
 export function canaryProblems(
@@ -106,7 +106,7 @@ export function canaryProblems(
       const text = `${who} cannot ${DEEDS[step]} broker ${failure.broker} ${sinceText(failingSinceMs)}: ${said}${contrast}`
       const ofItsUser =
         (step === 'login' || error.endsWith('AUTHORIZATION_FAILED')) &&
-        cure`to give the console its password and permissions again: [[${verbAt(place, 'apply')}]]. If that does not help, look for an ACL that denies, with kafka-acls --list`
+        cure`to give the console its password and permissions again: [[npm run provision -- apply]]. If that does not help, look for an ACL that denies, with kafka-acls --list`
       return [{ kind: 'canary-fails', ...common, text, ...cause, ...ofItsUser, ...ofNetwork(failure, place) }]
     }
     const step = isSlow ? slowStepOf(times) : undefined

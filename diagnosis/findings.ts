@@ -1,8 +1,8 @@
 /** Turns problems into findings: each gets its cause and the command for its place. */
 import { SEVERITIES, type Finding } from './finding.ts'
 import { KNOWN_PROBLEMS, PROBLEM_KINDS, type Problem, type ProblemKind } from './known-problems.ts'
-import { adviceFor, type Place } from './places.ts'
-import { cureIn } from './steps.ts'
+import { adviceFor, withFolder, type Place } from './places.ts'
+import { reworded } from './steps.ts'
 
 /** Returns the most severe finding first. Of problems with the same kind, node and `about`, the first one counts. */
 export function findingsOf(problems: readonly Problem[], place: Place): Finding[] {
@@ -14,6 +14,7 @@ function explained(problem: Problem, place: Place): Finding {
   const { kind, node, text, about, names, command, causeKind } = problem
   const { isSymptom = problem.cause === undefined && KNOWN_PROBLEMS[kind].symptomOf !== undefined } = problem
   const usual = adviceFor(problem, place)
+  const here = (words: string): string => (place.kind === 'local' ? withFolder(words, place.folder) : words)
   return {
     kind,
     severity: problem.severity ?? usual.severity,
@@ -22,7 +23,7 @@ function explained(problem: Problem, place: Place): Finding {
     cause: `${isSymptom ? 'not known. Possibly ' : ''}${problem.cause ?? usual.cause}`,
     ...(causeKind !== undefined && { causeKind }),
     why: problem.why ?? usual.why,
-    ...cureIn(command === undefined ? usual : { ...problem, command }),
+    ...reworded(command === undefined ? usual : { ...problem, command }, here),
     ...(isSymptom && { evidence: [] }),
     ...(about !== undefined && { about }),
     ...(names !== undefined && { names }),

@@ -39,7 +39,7 @@ export interface KnownProblem extends Entry {
   readonly command: (...given: Parameters<Entry['cure']>) => string
 }
 
-const PROVISION = 'npm run provision --'
+export const PROVISION = 'npm run provision --'
 const APPLY = `${PROVISION} apply`
 /** Not apply, because that would install the release of this checkout, which may be the one that was rolled back. */
 const ROLLBACK = cure`to roll back to the previous release: [[${PROVISION} rollback]]; to upgrade to the release of this checkout: [[${PROVISION} upgrade]]`

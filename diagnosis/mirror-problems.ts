@@ -9,9 +9,6 @@ import { counted, inLine } from './words.ts'
 const BEHIND_MS = 60_000
 const MAX_CHARS = 1_000
 
-/** Returns the command line of a verb. */
-type Verb = (words: string) => string
-
 /** Takes the body of the answer to GET /status. Returns null if that is no status. */
 export function mirrorStatusIn(body: string): MirrorStatus | null {
   try {
@@ -26,29 +23,23 @@ export function mirroredTopics({ topics }: MirrorStatus): MirroredTopic[] {
   return topics.filter(({ state }) => state !== 'cut-over' && state !== 'failed-over')
 }
 
-export function mirrorProblems(
-  status: MirrorStatus | null | undefined,
-  verb: Verb = (words) => `npm run provision -- ${words}`,
-): Problem[] {
+export function mirrorProblems(status: MirrorStatus | null | undefined): Problem[] {
   if (!status) return []
   const byKind = Map.groupBy(status.problems, ({ kind }) => kind)
   const stopped = new Set(status.problems.map(({ topic }) => topic))
   const isAllStopped = status.problems.some(({ kind, topic }) => topic === undefined && STOP_ALL.has(kind))
   const going = isAllStopped ? [] : mirroredTopics(status).filter(({ name }) => !stopped.has(name))
-  return [...Array.from(byKind.values(), (alike) => reported(alike, verb)), ...behind(going, verb)]
+  return [...Array.from(byKind.values(), reported), ...behind(going)]
 }
 
 const STOP_ALL = new Set<MirrorProblem['kind']>(['unreachable', 'wrong-source', 'not-running'])
 
-function reported(alike: readonly MirrorProblem[], verb: Verb): Problem {
+function reported(alike: readonly MirrorProblem[]): Problem {
   const { kind, what, remedy } = alike[0]!
   const topics = [...new Set(alike.flatMap(({ topic }) => topic ?? []))]
   const where = topics.length === 0 ? undefined : namesText(topics)
   const more =
     alike.length === 1 ? '' : ` The mirror has ${counted(alike.length - 1, 'more problem')} of this kind.`
-  const here = remedy.replaceAll(/npm run provision -- (mirror [a-z-]+|[a-z-]+)/g, (_, words: string) =>
-    verb(words),
-  )
   return {
     ...(kind === 'late-writes' || kind === 'late-reads'
       ? {
@@ -63,11 +54,11 @@ function reported(alike: readonly MirrorProblem[], verb: Verb): Problem {
     names: { topics: topics.slice(0, MAX_NAMED_TOPICS) },
     cause: inLine(what, MAX_CHARS) + more,
     // A remedy may delete records, so the page must not offer it as a command to copy.
-    ...say(inLine(here, MAX_CHARS)),
+    ...say(inLine(remedy, MAX_CHARS)),
   }
 }
 
-function behind(topics: readonly MirroredTopic[], verb: Verb): Problem[] {
+function behind(topics: readonly MirroredTopic[]): Problem[] {
   const late = topics
     .filter(({ lagMs, isFirstCopy }) => lagMs >= BEHIND_MS && !isFirstCopy)
     .toSorted((a, b) => b.lagMs - a.lagMs)
@@ -84,9 +75,9 @@ function behind(topics: readonly MirroredTopic[], verb: Verb): Problem[] {
               about: 'paused',
               severity: 'notice',
               cause: 'somebody has paused it.',
-              ...cure`to continue: [[${verb('mirror resume')}]]`,
+              ...cure`to continue: [[npm run provision -- mirror resume]]`,
             }
-          : cure`[[${verb('mirror status')}]]; if the lag grows, raise mirror.maxRate, or check the network to the source`),
+          : cure`[[npm run provision -- mirror status]]; if the lag grows, raise mirror.maxRate, or check the network to the source`),
       }
     },
   )

@@ -3,11 +3,12 @@ import type { Finding } from './finding.ts'
 import {
   LESS_DATA,
   KNOWN_PROBLEMS,
+  PROVISION,
   type NamedNode,
   type Problem,
   type ProblemKind,
 } from './known-problems.ts'
-import { shellWord } from './words.ts'
+import { shellWord, withOption } from './words.ts'
 import { cure, type Cure, run, say } from './steps.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
 
@@ -38,46 +39,39 @@ export function sshTo({ ssh, address }: NamedNode): string {
   return `${ssh ?? `ssh ${shellWord(address)}`} --`
 }
 
-/** A verb for the cluster in `folder`. */
-export function verbHere(folder: string, verb: string): string {
-  return `npm run provision -- ${verb}${folderOption(folder)}`
-}
-
-/** Makes the advice to run recover-meta address the cluster in this folder. */
+/** Makes the commands in the text address the local cluster in `folder`. */
 export function withFolder(text: string, folder: string): string {
-  return text.replaceAll(
-    / recover-meta --node \d+(?: --set-aside)?$/gm,
-    (verb) => verb + folderOption(folder),
-  )
+  return /[/\\]\.brokerkit[/\\]local$/.test(folder) ? text : withOption(text, '--folder', folder)
 }
 
-function folderOption(folder: string): string {
-  return /[/\\]\.brokerkit[/\\]local$/.test(folder) ? '' : ` --folder ${shellWord(folder)}`
+/** @deprecated `findingsOf` adds the folder. */
+export function verbHere(folder: string, verb: string): string {
+  return withFolder(`${PROVISION} ${verb}`, folder)
 }
 
 /** What is only a matter of time or of taste on a developer's machine is a notice. */
 function onThisMachine(folder: string, node: NamedNode | undefined): Differences {
   const log = `tail -n 50 ${shellWord(folder)}/broker${node?.id ?? '*'}/broker.log`
-  const restart = `${verbHere(folder, 'stop')} && ${verbHere(folder, 'start')}`
-  const wait = cure`check again in a minute: [[${verbHere(folder, 'status')}]]; if nothing has changed: [[${log}]]`
+  const restart = `${PROVISION} stop && ${PROVISION} start`
+  const wait = cure`check again in a minute: [[${PROVISION} status]]; if nothing has changed: [[${log}]]`
   const freeSpace = say(`free some space on this machine, or ${LESS_DATA}`)
   const full = {
     cause: 'records or other files fill the disk, which all brokers share.',
     why: 'records are refused until some space is free. Deletes still work.',
     ...freeSpace,
   }
-  const renew = verbHere(folder, 'apply')
+  const renew = `${PROVISION} apply`
   return {
     'no-broker-answers': {
       cause: 'the brokers were stopped, or they hang.',
       why: 'clients cannot read or write.',
-      ...cure`[[${verbHere(folder, 'start')}]]; if they run already: [[${log}]]`,
+      ...cure`[[${PROVISION} start]]; if they run already: [[${log}]]`,
     },
     'node-gone': {
       cause: 'its process was stopped, was killed or has crashed.',
-      ...run(verbHere(folder, 'start')),
+      ...run(`${PROVISION} start`),
     },
-    'broker-down': run(verbHere(folder, 'start')),
+    'broker-down': run(`${PROVISION} start`),
     'broker-not-registered': { cause: 'it is starting or recovering its logs, or it hangs.', ...run(log) },
     'broker-silent': { cause: 'it hangs, or this machine is overloaded.', ...run(log) },
     'extra-broker-missing': {
@@ -85,7 +79,7 @@ function onThisMachine(folder: string, node: NamedNode | undefined): Differences
       ...run(log),
     },
     'no-controller': { cause: 'the brokers cannot write to metadata.db, or they hang.', ...run(log) },
-    'partitions-offline': cure`[[${verbHere(folder, 'start')}]]; if all brokers run: [[${log}]]`,
+    'partitions-offline': cure`[[${PROVISION} start]]; if all brokers run: [[${log}]]`,
     'disk-damages': run(log),
     'stray-logs': cure`keep the *-stray folders until you have checked them as docs/runbooks/removed-files.md#stray-folders says. To list them: [[find ${shellWord(folder)} -name '*-stray']]`,
     'partitions-under-min-isr': wait,
@@ -109,7 +103,7 @@ function onThisMachine(folder: string, node: NamedNode | undefined): Differences
     },
     'certificate-expires': { severity: 'notice', ...run(renew) },
     'certificate-expired': run(renew),
-    'mirror-stopped': run(verbHere(folder, 'doctor')),
+    'mirror-stopped': run(`${PROVISION} doctor`),
   }
 }
 

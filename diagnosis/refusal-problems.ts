@@ -14,7 +14,6 @@ import {
   quoted,
   sinceText,
   userOf,
-  verbAt,
 } from './symptom-words.ts'
 import { ageText, inLine, shellWord } from './words.ts'
 import { ERRORS, type ErrorName } from '../common/protocol/errors.ts'
@@ -174,7 +173,7 @@ function adviceFor(cases: readonly LastingRefusal[], place: Place, caller: Calle
   const right = cases.find((one) => one.right)?.right
   const question =
     right && [user, right.operation, `${right.type}:${right.name}`].map((word) => shellWord(inLine(word)))
-  const [apply, access] = [verbAt(place, 'apply'), verbAt(place, `access ${question?.join(' ') ?? '--help'}`)]
+  const access = `npm run provision -- access ${question?.join(' ') ?? '--help'}`
   const denial = cases.map((one) => caller.denialOf?.(one)).find(Boolean)
   if (denial)
     return {
@@ -185,14 +184,14 @@ function adviceFor(cases: readonly LastingRefusal[], place: Place, caller: Calle
   if (missing)
     return {
       cause: `${file} gives ${user} a permission that the cluster lacks: ${missing}.`,
-      ...cure`[[${apply}]]`,
+      ...cure`[[npm run provision -- apply]]`,
     }
   return {
     cause: cases[0]!.mayBeOver
       ? 'no ACL allowed this at that time, or an ACL denied it.'
       : 'no ACL allows this, or an ACL denies it.',
     ...(caller.isManaged?.(user)
-      ? cure`if ${file} gives this permission, restore it: [[${apply}]]. To see which rule decides: [[${access}]]`
+      ? cure`if ${file} gives this permission, restore it: [[npm run provision -- apply]]. To see which rule decides: [[${access}]]`
       : cure`to see which rule decides, or what ${file} lacks: [[${access}]]`),
   }
 }

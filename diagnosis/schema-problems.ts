@@ -18,10 +18,9 @@ export function unreadableIn(health: string): UnreadableRecord[] {
   }
 }
 
-/** All registries read the same topic, so each record is named once. `verb` returns a verb's command line. */
+/** All registries read the same topic, so each record is named once. */
 export function schemaProblems(
   services: readonly { readonly unreadable?: readonly UnreadableRecord[] }[],
-  verb = (words: string): string => `npm run provision -- ${words}`,
 ): Problem[] {
   const byOffset = new Map(
     services.flatMap(({ unreadable = [] }) => unreadable).map((one) => [one.offset, one]),
@@ -30,6 +29,6 @@ export function schemaProblems(
     kind: 'schemas-unreadable',
     about: String(offset),
     text: `the schema registry cannot use the record at offset ${offset} of _schemas: ${reason}`,
-    ...cure`read it with kafka-console-consumer --topic _schemas --partition 0 --offset ${offset}. If it is a schema, discarding it leaves the records with its id unreadable. Otherwise: [[${verb(`schemas discard ${offset}`)}]]`,
+    ...cure`read it with kafka-console-consumer --topic _schemas --partition 0 --offset ${offset}. If it is a schema, discarding it leaves the records with its id unreadable. Otherwise: [[npm run provision -- schemas discard ${offset}]]`,
   }))
 }

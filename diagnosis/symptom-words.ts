@@ -15,6 +15,7 @@ const WITHOUT_CAUSE: ReadonlySet<string> = new Set([
   'UNKNOWN_SERVER_ERROR',
 ])
 
+/** @deprecated `findingsOf` adds the folder. */
 export function verbAt(place: Place, verb: string): string {
   return place.kind === 'local' ? verbHere(place.folder, verb) : `npm run provision -- ${verb}`
 }
@@ -23,7 +24,7 @@ export function logsAt(place: Place): Cure {
   return run(
     place.kind === 'local'
       ? `tail -n 50 ${shellWord(place.folder)}/broker*/broker.log`
-      : verbAt(place, 'logs --since 1h --no-follow'),
+      : 'npm run provision -- logs --since 1h --no-follow',
   )
 }
 

@@ -32,3 +32,10 @@ export function inLine(text: string, maxChars = Infinity): string {
 export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
 }
+
+/** Puts the option before the verb of each `npm run provision` in the text, unless it is there. */
+export function withOption(text: string, name: '--folder' | '--local', value?: string): string {
+  const without = new RegExp(String.raw`npm run provision(?! --(?: --local)? ${name}\b)(?: --(?!\S))?`, 'g')
+  const option = value === undefined ? name : `${name} ${shellWord(value)}`
+  return text.replaceAll(without, () => `npm run provision -- ${option}`)
+}

@@ -2,14 +2,16 @@
  * Runs `npm run provision`: reads the command line, chooses hosts or this machine, runs one command, and prints its
  * outcome as text or JSON. The exit codes are in operator/outcome.ts.
  */
+import { existsSync } from 'node:fs'
+import path from 'node:path'
 import process from 'node:process'
 
 import { Command, CommanderError, Help, InvalidArgumentError, Option } from 'commander'
 
-import { asTyped } from '../common/runtime/as-typed.ts'
 import { ownVersion } from '../common/runtime/version.ts'
 import { DEFAULT_FOLDER, DEFAULT_PORT } from './local/local-cluster.ts'
 import { takenByNpm, unknownWords } from './lost-words.ts'
+import { asPrinted, printFor } from './operator/as-printed.ts'
 import { EXIT_CODES, isInterruption } from './operator/outcome.ts'
 import type { Outcome } from './operator/outcome.ts'
 import { printable } from './operator/printable.ts'
@@ -103,8 +105,8 @@ Examples:
 ${formatTable(EXAMPLES)}`,
   )
   .configureOutput({
-    writeOut: (text) => process.stdout.write(asTyped(text)),
-    writeErr: (text) => process.stderr.write(asTyped(text)),
+    writeOut: (text) => process.stdout.write(asPrinted(text)),
+    writeErr: (text) => process.stderr.write(asPrinted(text)),
   })
   .exitOverride()
   // Accept excess words, here and for every verb: `run` reports them with a better message.
@@ -140,7 +142,7 @@ function verbsText(): string {
 
 const terminal: Terminal = {
   isTTY: process.stdout.isTTY,
-  write: (text) => process.stdout.write(asTyped(text)),
+  write: (text) => process.stdout.write(asPrinted(text)),
 }
 
 async function run(command: Command, action: Parameters<Run>[1]): Promise<void> {
@@ -158,8 +160,8 @@ async function run(command: Command, action: Parameters<Run>[1]): Promise<void> 
   }
   try {
     const outcome = await action(findPlace)
-    const text = options.json === true ? jsonText(outcome) : outcome.text
-    if (text !== '') process.stdout.write(`${asTyped(printable(text))}\n`)
+    const text = options.json === true ? jsonText(outcome) : asPrinted(outcome.text)
+    if (text !== '') process.stdout.write(`${printable(text)}\n`)
     process.exitCode = outcome.exitCode
   } catch (error) {
     if (error instanceof UsageError) command.error(`error: ${error.message}`)
@@ -171,11 +173,14 @@ async function run(command: Command, action: Parameters<Run>[1]): Promise<void> 
 
 /** Standard output may be JSON, or the settings of a client. */
 function tell(line: string): void {
-  process.stderr.write(`${asTyped(printable(line))}\n`)
+  process.stderr.write(`${asPrinted(printable(line))}\n`)
 }
 
 function jsonText({ json }: Outcome): string {
-  return json === null ? '' : JSON.stringify(json)
+  if (json === null) return ''
+  return JSON.stringify(json, (_key, value: unknown) =>
+    typeof value === 'string' ? asPrinted(value) : value,
+  )
 }
 
 async function placeOf(options: Options): Promise<Place> {
@@ -192,11 +197,14 @@ async function placeOf(options: Options): Promise<Place> {
   }
   if (process.platform === 'win32')
     throw new Error('A local cluster needs Linux or macOS. On Windows, run this command in WSL.')
+  const { folder = DEFAULT_FOLDER } = options
+  const isUsual = path.resolve(folder) === path.resolve(DEFAULT_FOLDER)
+  printFor({ folder: isUsual ? undefined : path.resolve(folder), needsLocal: existsSync(CLUSTER_FILE) })
   const bucket = bucketOptionsOf(options)
   return {
     kind: 'local',
     ...(bucket === undefined ? {} : { bucket }),
-    folder: options.folder ?? DEFAULT_FOLDER,
+    folder,
     ...(options.port === undefined ? {} : { port: options.port }),
     ...(options.listen === undefined ? {} : { listen: options.listen }),
     ...(options.secure === undefined ? {} : { secure: options.secure }),
@@ -207,12 +215,12 @@ async function placeOf(options: Options): Promise<Place> {
 function fail(error: unknown, options: Options): void {
   const message = describe(error)
   if (options.json === true) printFailure(message)
-  process.stderr.write(`\n${asTyped(printable(message))}\n`)
+  process.stderr.write(`\n${asPrinted(printable(message))}\n`)
   process.exitCode = isInterruption(error) ? EXIT_CODES.interrupted : EXIT_CODES.failed
 }
 
 function printFailure(error: string): void {
-  process.stdout.write(`${JSON.stringify({ ok: false, error: asTyped(error) })}\n`)
+  process.stdout.write(`${JSON.stringify({ ok: false, error: asPrinted(error) })}\n`)
 }
 
 /**

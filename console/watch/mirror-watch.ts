@@ -4,7 +4,6 @@ import type { MirrorStatus } from '../../common/mirror.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { mirrorProblems, mirrorStatusIn } from '../../diagnosis/mirror-problems.ts'
-import { type Place, verbHere } from '../../diagnosis/places.ts'
 import { getMirror } from '../api/mirror.ts'
 import { fields, handler, Refusal, type Sight } from '../http/handler.ts'
 import type { Neighbours } from '../parts.ts'
@@ -34,8 +33,7 @@ export class MirrorWatch implements Check {
   #silentSinceMs = Infinity
   #found: readonly Problem[] = []
 
-  constructor(statusUrl: string, place: Place, neighbours: Neighbours, read = readMetrics) {
-    const verb = place.kind === 'local' ? (words: string) => verbHere(place.folder, words) : undefined
+  constructor(statusUrl: string, neighbours: Neighbours, read = readMetrics) {
     let own: readonly Problem[] | null = null
     const shared = neighbours.share('mirror', () => own)
     this.#known = () =>
@@ -47,7 +45,7 @@ export class MirrorWatch implements Check {
       null
     const look = async (): Promise<void> => {
       this.#status = mirrorStatusIn(await read(statusUrl).catch(() => ''))
-      own = this.#status && mirrorProblems(this.#status, verb)
+      own = this.#status && mirrorProblems(this.#status)
     }
     this.looks = [{ what: "the mirror's status", everyMs: () => EVERY_MS, look }]
   }

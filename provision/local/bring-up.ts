@@ -4,7 +4,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import { portOfBroker } from '../../broker/config/node-brokers.ts'
 import { type Progress, silentProgress } from '../operator/progress.ts'
-import { withFolder } from '../../diagnosis/places.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { lastWords, runningBroker, startBroker, stopBroker } from './broker-process.ts'
 import type { StartedBroker } from './broker-process.ts'
@@ -108,10 +107,7 @@ async function assertAlive(
 ): Promise<void> {
   if (isRunning(started.process)) return
   const files = cluster.files(broker)
-  const words = withFolder(await lastWords(files, started.outputStart), cluster.folder).replaceAll(
-    /^/gm,
-    '  ',
-  )
+  const words = (await lastWords(files, started.outputStart)).replaceAll(/^/gm, '  ')
   throw new ProvisionError(`broker ${broker.id} did not start:\n${words}\nIts output is in ${files.output}`)
 }
 

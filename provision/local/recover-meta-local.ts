@@ -16,7 +16,6 @@ import { NODE_ARGUMENTS } from '../../common/runtime/node-arguments.ts'
 import { META_PROPERTIES } from '../../broker/storage/directories/meta-properties.ts'
 import { foldersIn, setAsideDirectories, timestampOf } from '../commands/meta-properties.ts'
 import type { LogDirectories } from '../on-host/log-directories.ts'
-import { withFolder } from '../../diagnosis/places.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { evidenceOf } from '../recovery/meta-evidence.ts'
 import { decideOn, judge, refusal } from '../recovery/meta-verdict.ts'
@@ -63,8 +62,7 @@ export async function recoverMetaLocal(
       result(found.because)
       return Promise.resolve(found)
     })
-    if (verdict.action === 'refuse')
-      throw new ProvisionError(withFolder(refusal(id, verdict), cluster.folder))
+    if (verdict.action === 'refuse') throw new ProvisionError(refusal(id, verdict))
     if (verdict.action === 'set aside') {
       if (running !== undefined)
         throw new ProvisionError(

@@ -24,7 +24,6 @@ import { securityHere } from './security-local.ts'
 import { localServices, type LocalService } from './companions-local.ts'
 import { withoutCanary } from '../../common/canary.ts'
 import { ownVersion } from '../../common/runtime/version.ts'
-import { verbHere } from '../../diagnosis/places.ts'
 import { versionIn } from '../../diagnosis/samples.ts'
 import { readAllMetrics, readMetrics, readSymptoms } from '../../common/http/read-metrics.ts'
 import type { SymptomFacts } from '../watch/symptoms.ts'
@@ -297,12 +296,12 @@ export function formatLocalStatus(status: LocalStatus): string {
   return [...lines, ...status.findings.flatMap(findingLines)].join('\n')
 }
 
-function versionLine({ versions, folder }: LocalStatus): string {
+function versionLine({ versions }: LocalStatus): string {
   const [running, own] = [versions.join(' and '), ownVersion()]
   if (running === own) return `the brokers run version ${own}`
   return (
     `the brokers ${running === '' ? 'report no version (those before 0.5 never do)' : `run version ${running}`}. ` +
-    `To run version ${own}, read CHANGELOG.md, then: ${verbHere(folder, 'stop')} && ${verbHere(folder, 'apply')}`
+    `To run version ${own}, read CHANGELOG.md, then: npm run provision -- stop && npm run provision -- apply`
   )
 }
 

@@ -1,10 +1,7 @@
 /** `apply` creates the cluster, or changes only what differs from its description. It also runs if no command is named. */
-import path from 'node:path'
-
 import { extraPortsLines } from '../cluster-file/processes.ts'
 import { CONSOLE_UNIT } from '../commands/host-layout.ts'
 import { DOCKER_HOST } from '../local/listen-for-others.ts'
-import { DEFAULT_FOLDER } from '../local/local-cluster.ts'
 import type { ProvisionLocalResult } from '../local/provision-local.ts'
 import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
 import type { ProvisionHostsResult } from '../apply/apply-hosts.ts'
@@ -96,7 +93,6 @@ function describeLocal(result: ProvisionLocalResult, elapsedMs: number): string 
   const seconds = (elapsedMs / 1000).toFixed(1)
   const first = result.bootstrap[0]!
   const did = result.changes.length === 0 ? '0 changed: the cluster is up to date.' : `Done in ${seconds} s.`
-  const again = `npm run provision -- ${result.folder === path.resolve(DEFAULT_FOLDER) ? '' : `--folder ${result.folder} `}`
   const hello = `--bootstrap-server ${first} --topic hello`
   const firstRecord = `Write a record, and read it:
   echo 'first record' | bin/kafka-console-producer.sh ${hello}
@@ -104,13 +100,13 @@ function describeLocal(result: ProvisionLocalResult, elapsedMs: number): string 
 
 `
   const next = formatTable([
-    [`  ${again}connect`, 'print the settings for a client'],
+    ['  npm run provision -- connect', 'print the settings for a client'],
     ...(result.bootstrapForOthers.length > 0
       ? []
-      : [[`  ${again}--listen docker`, 'let containers connect as well']]),
-    [`  ${again}status`, 'what runs, who leads'],
-    [`  ${again}stop`, 'stop the brokers, keep the data'],
-    [`  ${again}destroy`, 'stop the brokers and delete the data'],
+      : [['  npm run provision -- --listen docker', 'let containers connect as well']]),
+    ['  npm run provision -- status', 'what runs, who leads'],
+    ['  npm run provision -- stop', 'stop the brokers, keep the data'],
+    ['  npm run provision -- destroy', 'stop the brokers and delete the data'],
   ])
   return `
 ${did} Clients connect to
@@ -120,15 +116,12 @@ ${describeOthers(result.bootstrapForOthers)}${result.bucket === undefined ? '' :
 ${result.secure ? '' : firstRecord}Try it:
 ${next}
 
-Settings, data and the brokers' output are in ${result.folder}${usersText(result, again)}`
+Settings, data and the brokers' output are in ${result.folder}${usersText(result)}`
 }
 
-function usersText(
-  { remarks, firstUser }: Pick<ProvisionLocalResult, 'remarks' | 'firstUser'>,
-  again?: string,
-): string {
+function usersText({ remarks, firstUser }: Pick<ProvisionLocalResult, 'remarks' | 'firstUser'>): string {
   const left = remarks.length === 0 ? '' : `\n\nNot changed by brokerkit:\n  ${remarks.join('\n  ')}`
-  return firstUser === undefined ? left : `${left}\n${firstUserText(firstUser, again)}`
+  return firstUser === undefined ? left : `${left}\n${firstUserText(firstUser)}`
 }
 
 function describeOthers(bootstrap: readonly string[]): string {

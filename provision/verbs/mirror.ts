@@ -1,13 +1,8 @@
 /** `mirror` copies another Kafka into this cluster, and ends that copy. */
-import path from 'node:path'
-
 import { Argument, InvalidArgumentError, Option } from 'commander'
 
 import { patternProblem } from '../cluster-file/companions/mirror.ts'
-import { quote } from '../commands/shell.ts'
-import { DEFAULT_FOLDER } from '../local/local-cluster.ts'
-import type { Outcome } from '../operator/outcome.ts'
-import { ProvisionError, UsageError } from '../operator/provision-error.ts'
+import { UsageError } from '../operator/provision-error.ts'
 import type { Action, Options } from './mirror-actions.ts'
 import { clusterNameOption, verb } from './verb.ts'
 
@@ -85,7 +80,7 @@ export const mirror = verb<Options>({
     const action = actionOf(options, words)
     const { act } = await import('./mirror-actions.ts')
     const { mirrorHere } = await import('../local/mirror-local.ts')
-    return forFolder(folder, async () => act(await mirrorHere(folder, progress), action, options, progress))
+    return act(await mirrorHere(folder, progress), action, options, progress)
   },
 })
 
@@ -107,18 +102,4 @@ function parsePatterns(text: string, earlier: readonly string[] = []): string[] 
   const problem = patterns.map(patternProblem).find(Boolean)
   if (problem !== undefined) throw new InvalidArgumentError(problem)
   return [...earlier, ...patterns]
-}
-
-/** The source may be the cluster in the usual folder. So each printed command names its folder. */
-async function forFolder(folder: string, work: () => Promise<Outcome>): Promise<Outcome> {
-  if (path.resolve(folder) === path.resolve(DEFAULT_FOLDER)) return work()
-  const named = (text: string): string =>
-    text.replaceAll('npm run provision -- ', (start) => `${start}--folder ${quote(folder)} `)
-  try {
-    const outcome = await work()
-    return { ...outcome, text: named(outcome.text) }
-  } catch (error) {
-    if (error instanceof ProvisionError) error.message = named(error.message)
-    throw error
-  }
 }

@@ -16,7 +16,7 @@ import {
   type Operation,
   type ResourceType,
 } from '../../common/protocol/acl-codes.ts'
-import { asTyped } from '../../common/runtime/as-typed.ts'
+import { asPrinted } from '../operator/as-printed.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { companionOfUser } from '../cluster-file/companions/list.ts'
 import { LOGINS, type UserSettings } from '../cluster-file/security.ts'
@@ -49,7 +49,7 @@ function userVerb<O extends object>({ locks, perform, options = [], ...parts }: 
   const action = (place: Place, given: O, words: readonly string[]): Promise<Outcome> => {
     const errors = {
       isTTY: process.stderr.isTTY,
-      write: (text: string) => process.stderr.write(asTyped(text)),
+      write: (text: string) => process.stderr.write(asPrinted(text)),
     }
     const progress = place.progress === silentProgress ? silentProgress : createProgress(errors)
     const withCluster: WithCluster = async (work) => {
@@ -233,19 +233,16 @@ export const access = userVerb<{ readonly from?: string; readonly team?: readonl
   },
 })
 
-/** The end of the output of a run that has made the first user. `again` is how commands for this cluster begin. */
-export function firstUserText(
-  { user, password, snippet }: Credentials,
-  again = 'npm run provision -- ',
-): string {
+/** The end of the output of a run that has made the first user. */
+export function firstUserText({ user, password, snippet }: Credentials): string {
   return `
 ${snippet}
 
 The lines above let the user ${user} in. The password is shown only this once. For other clients, and more users:
 
   export ${PASSWORD}=${password}
-  ${again}connect ${user} --client kcat --output kcat.sh && sh kcat.sh -L
-  ${again}add-user NAME --write TOPIC --read TOPIC`
+  npm run provision -- connect ${user} --client kcat --output kcat.sh && sh kcat.sh -L
+  npm run provision -- add-user NAME --write TOPIC --read TOPIC`
 }
 
 function admitted(credentials: Credentials, progress: Progress): Outcome {

@@ -10,7 +10,7 @@ import type { Finding } from '../../diagnosis/finding.ts'
 import { findingsOf } from '../../diagnosis/findings.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { nodeProblems, type NodeSigns } from '../../diagnosis/node-problems.ts'
-import { verbHere, type Place } from '../../diagnosis/places.ts'
+import type { Place } from '../../diagnosis/places.ts'
 import { inLine } from '../../diagnosis/words.ts'
 import type { KeyLack } from '../cluster/topic-keys.ts'
 import { keyProblem } from './key-problems.ts'
@@ -97,7 +97,7 @@ export function diagnoseLocal(facts: LocalFacts): Finding[] {
     'the keys': () =>
       facts.missingKeys.map((lack) => ({
         ...keyProblem(lack, nodes),
-        ...(isKeyFile(lack.master) && run(verbHere(folder, `master-key ${lack.master}`))),
+        ...(isKeyFile(lack.master) && run(`npm run provision -- master-key ${lack.master}`)),
       })),
     "the console's report": () => staleProblems(reporters),
     'the channels': () =>
@@ -109,7 +109,7 @@ export function diagnoseLocal(facts: LocalFacts): Finding[] {
                 kind: 'channel-broken',
                 about: name,
                 text: `the console cannot send to the channel ${inLine(name)}: ${inLine(error)}`,
-                ...run(verbHere(folder, 'alert-test')),
+                ...run('npm run provision -- alert-test'),
               },
             ],
       ),
@@ -121,10 +121,10 @@ export function diagnoseLocal(facts: LocalFacts): Finding[] {
           about: name,
           text: `${name} is not ready. Its output is in ${output}`,
           why: 'the brokers are not affected.',
-          ...run(verbHere(folder, 'apply')),
+          ...run('npm run provision -- apply'),
         })),
-    'the schemas': () => schemaProblems(facts.services ?? [], (words) => verbHere(folder, words)),
-    'the mirror': () => mirrorProblems(facts.mirror, (words) => verbHere(folder, words)),
+    'the schemas': () => schemaProblems(facts.services ?? []),
+    'the mirror': () => mirrorProblems(facts.mirror),
     security: () => (facts.isOpened ? [openedProblem(facts.clients?.bootstrap)] : []),
     'the metadata': () =>
       unreadable === undefined ? [] : [{ kind: 'quorum-corrupt', text: inLine(unreadable) } as const],
@@ -135,12 +135,14 @@ export function diagnoseLocal(facts: LocalFacts): Finding[] {
   return withEvidence(withReported(findingsOf(problems, place), reporters), errors)
 }
 
-function brokerProblems({ folder, nodes, unanswered }: LocalFacts, place: Place): Problem[] {
+function brokerProblems({ nodes, unanswered }: LocalFacts, place: Place): Problem[] {
   if (nodes.every(({ state }) => state !== 'running')) {
     const cause = nodes.every(({ state }) => state === 'stopped')
       ? 'the cluster was stopped.'
       : 'this machine was restarted, or the brokers were killed or have crashed.'
-    return [{ kind: 'no-broker-answers', text: 'no broker runs', cause, ...run(verbHere(folder, 'start')) }]
+    return [
+      { kind: 'no-broker-answers', text: 'no broker runs', cause, ...run('npm run provision -- start') },
+    ]
   }
   // Without an answer, nobody knows which of the running brokers serve.
   const known = nodes.filter(({ state }) => unanswered === undefined || state !== 'running')

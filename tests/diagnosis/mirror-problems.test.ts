@@ -1,5 +1,5 @@
 import { mirrorProblems, mirrorStatusIn } from '../../diagnosis/mirror-problems.ts'
-import { verbHere } from '../../diagnosis/places.ts'
+import { findingsOf } from '../../diagnosis/findings.ts'
 import { mirrorStatus } from '../support/mirror-status.ts'
 
 const LATE = { lag: 9, lagMs: 600_000 }
@@ -27,8 +27,8 @@ test("a remedy names the cluster's folder, and the source's words cannot steer a
     {},
     { what: 'a\u001B[2J', remedy: 'Type: npm run provision -- mirror resume --recopy' },
   )
-  expect(mirrorProblems(status, (words) => verbHere('/b', words))).toMatchObject([
-    { cause: 'a?[2J', steps: [{ say: 'Type: npm run provision -- mirror resume --folder /b --recopy' }] },
+  expect(findingsOf(mirrorProblems(status), { kind: 'local', folder: '/b' })).toMatchObject([
+    { cause: 'a?[2J', steps: [{ say: 'Type: npm run provision -- --folder /b mirror resume --recopy' }] },
   ])
 })
 

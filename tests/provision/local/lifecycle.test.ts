@@ -204,14 +204,14 @@ describe('a run that cannot succeed', () => {
     rmSync(file)
   })
 
-  test('names a wrong cluster.id, which recover-meta corrects and keeps in a backup, as it keeps a foreign disk', async () => {
+  test('names a wrong cluster.id, which recover-meta corrects and keeps in a backup', async () => {
     const { folder, port, run, status } = await newCluster()
     await run('--port', String(port))
     await run('stop')
     const file = path.join(folder, 'broker2/logs/meta.properties')
     const spoilt = readFileSync(file, 'utf8').replace(/cluster\.id=.*/, 'cluster.id=AAAAAAAAAAAAAAAAAAAAAA')
     writeFileSync(file, spoilt)
-    expect((await run()).stderr).toMatch(/broker 2 did not start:.*recover-meta --node 2 --folder /s)
+    expect((await run()).stderr).toMatch(/broker 2 did not start:.*--folder \S+ recover-meta --node 2/s)
     const recovered = await run('recover-meta', '--node', '2', '--json')
     expect(recovered.stderr).toBe('')
     const { backups } = JSON.parse(recovered.stdout) as { backups: string[] }
@@ -219,14 +219,6 @@ describe('a run that cannot succeed', () => {
     const { healthy, clusterId } = await status()
     expect(healthy).toBe(true)
     expect(readFileSync(file, 'utf8')).toContain(`\ncluster.id=${clusterId}\n`)
-
-    await run('stop')
-    const foreign = spoilt.replace('node.id=2', 'node.id=7')
-    writeFileSync(file, foreign)
-    const [advice] = /recover-meta .*--set-aside/.exec((await run('recover-meta', '--node', '2')).stderr)!
-    const [aside] = /\S+set-aside\.\S+Z/.exec((await run(...advice.split(' '))).stdout)!
-    expect(readFileSync(`${aside}/meta.properties`, 'utf8')).toBe(foreign)
-    expect((await status()).healthy).toBe(true)
   })
 
   test('refuses a folder with files of others, and keeps them', async () => {

@@ -19,7 +19,7 @@ test('doctor and status name a killed broker with the command that brings it bac
   const { brokers } = JSON.parse(await run('status --json')) as LocalStatus
   process.kill(brokers[1]!.pid!, 'SIGKILL')
   await waitUntil(async () => (await doctor()).exitCode === 3, 'doctor notices it', 120_000)
-  const command = `npm run provision -- start --folder ${folder}`
+  const command = `npm run provision -- --folder ${folder} start`
   expect((await doctor()).findings[0]).toMatchObject({ kind: 'node-gone', node: 2, command })
   expect((await attempt('status')).stdout).toContain(
     `critical: node 2 is gone: its broker has ended\n  cause   not known. Possibly its process was stopped, was killed or has crashed.\n  do      ${command}`,

@@ -95,8 +95,8 @@ test('commands name a folder that is not the usual one', () => {
     missingKeys,
   })
   expect(findings.map(({ command }) => command)).toEqual([
-    `${START} --folder '/my cluster'`,
-    "npm run provision -- master-key main --folder '/my cluster'",
+    "npm run provision -- --folder '/my cluster' start",
+    "npm run provision -- --folder '/my cluster' master-key main",
   ])
 })
 

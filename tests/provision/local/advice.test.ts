@@ -1,0 +1,92 @@
+/**
+ * Types the advice for a local cluster as it is printed. The cluster's folder has a space in its name, and the shell is in a folder with
+ * a cluster.yaml. So a command reaches this cluster only if it names it. The tests build on each other.
+ */
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import process from 'node:process'
+
+import { jest } from '@jest/globals'
+
+import type { Finding } from '../../../diagnosis/finding.ts'
+import { quote } from '../../../provision/commands/shell.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { tempFolder } from '../../support/temp-folder.ts'
+import { commandsIn, type } from '../../support/type-advice.ts'
+import { waitUntil } from '../../support/wait-until.ts'
+import { WireClient } from '../../support/wire-client.ts'
+
+jest.setTimeout(300_000)
+process.env['BROKERKIT_UI'] = 'off'
+
+afterAll(async () => {
+  await client.close()
+  if (existsSync(folder)) await provision('destroy --yes')
+})
+
+const cwd = tempFolder()('project')
+const folder = path.join(cwd, 'my cluster')
+const meta = path.join(folder, 'broker2/logs/meta.properties')
+const RECORDS = ['a', 'b']
+let client: WireClient
+
+const provision = (words: string) =>
+  type(`npm run provision -- --local --folder ${quote(folder)} ${words}`, cwd)
+
+/** Types the last command of a message that has this word, up to the end of its line. */
+function obey(message: string, word: string, more = ''): ReturnType<typeof type> {
+  const line = message.split('\n').findLast((one) => one.includes('npm run') && one.includes(word))
+  if (line === undefined) throw new Error(`no command with ${word} in: ${message}`)
+  return type(line.slice(line.indexOf('npm run')) + more, cwd)
+}
+
+async function findings(): Promise<Finding[]> {
+  return (JSON.parse((await provision('doctor --json')).stdout) as { findings: Finding[] }).findings
+}
+
+async function expectWell(): Promise<void> {
+  await waitUntil(async () => (await provision('doctor')).exitCode === 0, 'all is well', 120_000)
+  expect(await client.readAll('orders', 0)).toEqual(RECORDS)
+}
+
+async function spoil(from: RegExp, to: string): Promise<void> {
+  await provision('stop')
+  writeFileSync(meta, readFileSync(meta, 'utf8').replace(from, to))
+}
+
+beforeAll(async () => {
+  mkdirSync(cwd)
+  writeFileSync(path.join(cwd, 'cluster.yaml'), 'not a cluster')
+  const port = await freePorts(3)
+  client = new WireClient([0, 1, 2].map((index) => `127.0.0.1:${port + index}`))
+  expect(await provision(`--port ${port}`)).toMatchObject({ exitCode: 0 })
+  await client.createTopic('orders', { replicationFactor: 3 })
+  await client.write('orders', 0, RECORDS)
+})
+
+test('for a stopped cluster', async () => {
+  await provision('stop')
+  expect(await type(commandsIn((await findings())[0]!)[0]!, cwd)).toMatchObject({ exitCode: 0 })
+  await expectWell()
+})
+
+test('for a wrong cluster id', async () => {
+  await spoil(/cluster\.id=.*/, 'cluster.id=AAAAAAAAAAAAAAAAAAAAAA')
+  expect(await obey((await provision('start')).stderr, 'recover-meta')).toMatchObject({ exitCode: 0 })
+  await expectWell()
+})
+
+test('for the disk of another node, if the others have all partitions', async () => {
+  await spoil(/node\.id=2/, 'node.id=7')
+  const { exitCode, stdout } = await obey((await provision('recover-meta --node 2')).stderr, '--set-aside')
+  const [, aside] = /records are in (.*Z)\./.exec(stdout)!
+  expect([exitCode, existsSync(`${aside}/orders-0`)]).toEqual([0, true])
+  await expectWell()
+})
+
+test('for lost metadata', async () => {
+  await provision('stop')
+  rmSync(path.join(folder, 'metadata.db'))
+  expect(await obey((await provision('start')).stderr, 'destroy', ' --yes')).toMatchObject({ exitCode: 0 })
+  expect(existsSync(folder)).toBe(false)
+})
