@@ -60,6 +60,13 @@ export function disruptionLines(
   })
 }
 
+/** The command that gives a partition a leader which may lack records. Without `toolOptions`, it is for a shell on a node. */
+export function uncleanElection(topic: string, partition: number | string, toolOptions?: string): string {
+  const tool = `kafka-leader-election ${toolOptions ?? '--bootstrap-server localhost:9092'}`
+  const line = `${tool} --election-type unclean --topic ${topic} --partition ${partition}`
+  return toolOptions === undefined ? `on a running node, type: sudo -iu kafka ${line}` : line
+}
+
 function disruption(
   node: number,
   { replicas, isr, leader }: PartitionImage,

@@ -16,10 +16,12 @@ import { NODE_ARGUMENTS } from '../../common/runtime/node-arguments.ts'
 import { META_PROPERTIES } from '../../broker/storage/directories/meta-properties.ts'
 import { foldersIn, setAsideDirectories, timestampOf } from '../commands/meta-properties.ts'
 import type { LogDirectories } from '../on-host/log-directories.ts'
+import { toolOptions } from '../../diagnosis/tool-options.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { evidenceOf } from '../recovery/meta-evidence.ts'
 import { decideOn, judge, refusal } from '../recovery/meta-verdict.ts'
 import type { Verdict } from '../recovery/meta-verdict.ts'
+import { awaitLeaders } from '../recovery/offline-partitions.ts'
 import { runningBroker } from './broker-process.ts'
 import { brokersOfNodes } from './broker-settings.ts'
 import { stateOf } from './health.ts'
@@ -82,7 +84,12 @@ export async function recoverMetaLocal(
       await options.progress.step('verify', () => awaitReturn(cluster, broker, options.cancel))
     return { verdict, backups }
   })
-  const { bootstrap } = await provisionLocal(options)
+  const { bootstrap, secure: isSecure } = await provisionLocal(options)
+  if (repaired.verdict.action === 'set aside') {
+    const cluster = await presentCluster(options.folder)
+    const forTools = toolOptions({ bootstrap: bootstrap[0]!, isSecure })
+    await awaitLeaders(id, () => readImage(cluster), repaired.backups, forTools)
+  }
   return { node: id, ...repaired, bootstrap }
 }
 

@@ -96,7 +96,7 @@ export function decideOn(evidence: Evidence, isAsked: boolean): Verdict {
   if (isAsked || (onlyHere.length === 0 && foreign.every((directory) => originalOf(directory, evidence))))
     return { action: 'set aside', wrong, because, directories: foreign.map(({ path }) => path) }
   const more = onlyHere.length > MAX_NAMED ? ` and ${onlyHere.length - MAX_NAMED} more` : ''
-  const loss = `No other node has ${onlyHere.slice(0, MAX_NAMED).join(', ')}${more} in sync, so these partitions would stay offline.`
+  const loss = `No other running node has ${onlyHere.slice(0, MAX_NAMED).join(', ')}${more} in sync, so these partitions may stay offline.`
   const advice = [
     verdict.advice,
     `Or move these records into a folder on the same disk, and let the broker copy its partitions from the others: npm run provision -- recover-meta --node ${node} --set-aside`,

@@ -27,6 +27,7 @@ import { unitState } from '../steps/units.ts'
 import { withHosts } from '../apply/with-hosts.ts'
 import { evidenceOf, readLogDirectories } from './meta-evidence.ts'
 import { decideOn, refusal, type Evidence, type Verdict } from './meta-verdict.ts'
+import { awaitLeaders } from './offline-partitions.ts'
 import { disksOf } from '../commands/data-disks.ts'
 import { diskState } from '../steps/leaving-disks.ts'
 
@@ -114,6 +115,8 @@ async function recover(
   )
   await restartAndVerify(node, target, progress)
   tell(`restarted ${BROKER_UNIT}`)
+  if (!isRepair)
+    await awaitLeaders(id, async () => (await viewCluster(node, target.inventory.nodes)).image, backups)
   return { node: id, verdict, backups, restarted: true }
 }
 

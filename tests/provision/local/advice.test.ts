@@ -2,7 +2,7 @@
  * Types the advice for a local cluster as it is printed. The cluster's folder has a space in its name, and the shell is in a folder with
  * a cluster.yaml. So a command reaches this cluster only if it names it. The tests build on each other.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 
@@ -82,6 +82,29 @@ test('for the disk of another node, if the others have all partitions', async ()
   const [, aside] = /records are in (.*Z)\./.exec(stdout)!
   expect([exitCode, existsSync(`${aside}/orders-0`)]).toEqual([0, true])
   await expectWell()
+})
+
+test('for the disk of another node, if only this node had some partitions', async () => {
+  await client.createTopic('single', { assignment: [[2], [2]] })
+  for (const index of [0, 1]) await client.write('single', index, RECORDS)
+  await spoil(/node\.id=2/, 'node.id=7')
+  const { exitCode, stderr } = await provision('recover-meta --node 2 --set-aside')
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('without a leader: single-0, single-1.')])
+
+  expect(await type(/kafka-leader-election.*/.exec(stderr)![0], cwd)).toMatchObject({ exitCode: 0 })
+  await client.write('single', 0, ['new'])
+  expect(await client.readAll('single', 0)).toEqual(['new'])
+
+  // What was set aside stands for the node's own disk.
+  const [logs, own] = [path.dirname(meta), path.join(cwd, 'own disk')]
+  await provision('stop')
+  renameSync(/is now in (.*Z)\./.exec(stderr)![1]!, own)
+  rmSync(logs, { recursive: true })
+  renameSync(own, logs)
+  writeFileSync(meta, readFileSync(meta, 'utf8').replace('node.id=7', 'node.id=2'))
+  await provision('start')
+  await expectWell()
+  expect(await client.readAll('single', 1)).toEqual(RECORDS)
 })
 
 test('for lost metadata', async () => {
