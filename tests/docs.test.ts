@@ -96,7 +96,7 @@ test('links between pages lead to existing files and headings', () => {
   expect(deadLinksIn(ROOT)).toEqual([])
 })
 
-test('the pages name only commands and flags that exist', () => {
+test('the pages and the messages name only commands and flags that exist', () => {
   const flagsIn = (text: string): string[] => text.match(/(?<![\w-])--[a-z][a-z-]*/g) ?? []
   const shared = flagsIn(globalHelp())
   const known = new Map(
@@ -110,8 +110,11 @@ test('the pages name only commands and flags that exist', () => {
     String.raw`(?:npm run provision -- |\x60(?=(?:${[...known.keys()].join('|')}) ))([a-z][a-z-]*)?([^\x60#|;&\n]*)`,
     'g',
   )
-  const wrong = globSync(['README.md', 'docs/**/*.md', 'examples/**/*.md'], { cwd: ROOT }).flatMap((file) =>
-    [...readFileSync(path.join(ROOT, file), 'utf8').matchAll(named)]
+  // In a source, a command ends with its sentence or its string.
+  const printed = /npm run provision -- ([a-z][a-z-]*(?![\w$-]))?((?:(?!\. |, |npm run)[^`'"#|;&\\\n])*)/g
+  const files = ['README.md', '{docs,examples}/**/*.md', '{provision,diagnosis,console}/**/*.{ts,tsx}']
+  const wrong = globSync(files, { cwd: ROOT }).flatMap((file) =>
+    [...readFileSync(path.join(ROOT, file), 'utf8').matchAll(file.endsWith('.md') ? named : printed)]
       .filter(([, name, rest]) => {
         const own = name === undefined ? [...known.values()].flat() : known.get(name)
         return own === undefined || flagsIn(rest!).some((flag) => ![...own, ...shared].includes(flag))
