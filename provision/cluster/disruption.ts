@@ -64,7 +64,7 @@ export function disruptionLines(
 export function uncleanElection(topic: string, partition: number | string, toolOptions?: string): string {
   const tool = `kafka-leader-election ${toolOptions ?? '--bootstrap-server localhost:9092'}`
   const line = `${tool} --election-type unclean --topic ${topic} --partition ${partition}`
-  return toolOptions === undefined ? `on a running node, type: sudo -iu kafka ${line}` : line
+  return toolOptions === undefined ? `on a running node, sudo -iu kafka ${line}` : line
 }
 
 function disruption(

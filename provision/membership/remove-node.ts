@@ -25,7 +25,7 @@ import { viewCluster } from '../cluster/cluster-view.ts'
 import { setQuorumAside } from '../commands/backups.ts'
 import { handOverMasterKeys } from '../steps/master-keys.ts'
 import { clearHost } from '../apply/destroy-hosts.ts'
-import { disruptionLines, disruptionsWithout } from '../cluster/disruption.ts'
+import { disruptionLines, disruptionsWithout, uncleanElection } from '../cluster/disruption.ts'
 import { nodesMeant, settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { BROKER_UNIT, QUORUM_FOLDER, memberName } from '../commands/host-layout.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -214,9 +214,10 @@ export function whyItStays(
       const [replicas, partition] = [targetOf(one), one.index]
       if (!one.replicas.some(isThere)) return []
       if (one.isr.length > 0 && one.isr.every((broker) => isThere(broker) && !brokers.has(broker))) {
-        const text =
-          `only node ${id} has all of its acknowledged records, and the broker there is down. Start that broker, ` +
-          'or give up the records that only this node has: kafka-leader-election --election-type unclean'
+        const otherwise = one.replicas.every(isThere)
+          ? 'delete the topic with its records'
+          : `give up the records that only this node has, in each partition N: ${uncleanElection(topic, 'N')}`
+        const text = `only node ${id} has all of its acknowledged records, and the broker there is down. Start that broker, or ${otherwise}`
         return [{ topic, partition, text }]
       }
       if (!replicas.some(isThere) || replicas.length <= staying.length) return []

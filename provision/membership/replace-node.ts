@@ -20,6 +20,7 @@ import { nodesMeant, settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { BROKER_UNIT, LOG_FOLDER, QUORUM_FOLDER, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { isRunning } from '../commands/units.ts'
 import { tellNowAndThen } from '../operator/progress.ts'
+import { uncleanElection } from '../cluster/disruption.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { RollOptions } from '../apply/roll.ts'
 import { electPreferred } from '../cluster/broker-admin.ts'
@@ -238,7 +239,7 @@ function wouldLose(id: number, lost: readonly string[]): string {
     ...lost.slice(0, LISTED).map((name) => `  ${name}`),
     ...more,
     `Nothing was changed. Put the disk with its records into the new machine (${LOG_FOLDER}), or give these records up: ` +
-      '--accept-data-loss. Each of these partitions then has no leader until you choose one: kafka-leader-election --election-type unclean',
+      `--accept-data-loss. Each of these partitions then has no leader until you choose one: ${uncleanElection('TOPIC', 'N')}`,
   ].join('\n')
 }
 
