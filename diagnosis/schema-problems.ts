@@ -1,6 +1,7 @@
 /** The problems that a schema registry reports at /health. */
 import type { Problem } from './known-problems.ts'
 import { cure } from './steps.ts'
+import { toolOptions, type ToolTarget } from './tool-options.ts'
 
 export interface UnreadableRecord {
   readonly offset: number
@@ -21,6 +22,7 @@ export function unreadableIn(health: string): UnreadableRecord[] {
 /** All registries read the same topic, so each record is named once. */
 export function schemaProblems(
   services: readonly { readonly unreadable?: readonly UnreadableRecord[] }[],
+  target: ToolTarget = 'HOST:9092',
 ): Problem[] {
   const byOffset = new Map(
     services.flatMap(({ unreadable = [] }) => unreadable).map((one) => [one.offset, one]),
@@ -29,6 +31,6 @@ export function schemaProblems(
     kind: 'schemas-unreadable',
     about: String(offset),
     text: `the schema registry cannot use the record at offset ${offset} of _schemas: ${reason}`,
-    ...cure`read it with kafka-console-consumer --topic _schemas --partition 0 --offset ${offset}. If it is a schema, discarding it leaves the records with its id unreadable. Otherwise: [[npm run provision -- schemas discard ${offset}]]`,
+    ...cure`read it, as an administrator: [[kafka-console-consumer ${toolOptions(target)} --topic _schemas --partition 0 --offset ${offset} --max-messages 1 --formatter-property print.key=true]]. If it is a schema, discarding it leaves the records with its id unreadable. Otherwise: [[npm run provision -- schemas discard ${offset}]]`,
   }))
 }

@@ -9,6 +9,7 @@ import {
   unwellMember,
   WITHOUT_MAJORITY,
 } from '../../diagnosis/quorum-problems.ts'
+import type { ToolTarget } from '../../diagnosis/tool-options.ts'
 import { schemaProblems } from '../../diagnosis/schema-problems.ts'
 import { counted, inLine, namesOf } from '../../diagnosis/words.ts'
 import type { NodePicture, Picture } from '../picture/picture.ts'
@@ -40,7 +41,7 @@ const QUORUM_SILENT_MS = 5_000
 const MANY_RESTARTS = 3
 const MAX_REASON_CHARS = 200
 
-export function clusterProblems(scene: Scene): Problem[] {
+export function clusterProblems(scene: Scene, target?: ToolTarget): Problem[] {
   const { place, picture, nodes } = scene
   const hasMajority = place.kind !== 'hosts' || hasQuorumMajority(scene)
   const listed = nodes.flatMap(({ brokers }) => brokers.flatMap(({ id, isListed }) => (isListed ? [id] : [])))
@@ -52,7 +53,10 @@ export function clusterProblems(scene: Scene): Problem[] {
       ...memberProblems(node, scene, hasMajority),
       ...reportedProblems(node, scene),
     ]),
-    ...schemaProblems(nodes.flatMap(({ report }) => report?.services ?? [])),
+    ...schemaProblems(
+      nodes.flatMap(({ report }) => report?.services ?? []),
+      target,
+    ),
     ...(hasMajority ? [] : [WITHOUT_MAJORITY]),
     ...(nodes.some(({ report }) => report?.brokers?.isQuorumFull) ? alarmProblems('NOSPACE') : []),
     ...(isCurrent(picture) ? controllerProblems(picture.controller, listed) : []),

@@ -62,7 +62,11 @@ export function startWatch(
   const bucket = new BucketWatch(settings.nodes, sources)
   const hosts = own && sources.hostReport && new HostWatch(context, sources, neighbours)
   const list: readonly (Check | undefined)[] = [
-    { name: 'the nodes', problems: clusterProblems, looks: own ? looksAt(own, context, picture) : [] },
+    {
+      name: 'the nodes',
+      problems: (now) => clusterProblems(now, toolTargetOf(kafka)),
+      looks: own ? looksAt(own, context, picture) : [],
+    },
     new PartitionWatch(memory),
     new DiskWatch(),
     bucket,

@@ -12,6 +12,7 @@ import { unitState } from '../steps/unit-states.ts'
 import { namesOf } from '../../diagnosis/words.ts'
 import { serviceOf } from '../../diagnosis/host-report.ts'
 import type { ClusterFacts, NodeFacts } from './facts.ts'
+import { toolTargetOn } from './symptoms.ts'
 import { cure } from '../../diagnosis/steps.ts'
 import { askLastWords } from '../commands/last-words.ts'
 import { parseLastWords, type LogLine } from '../commands/log-line.ts'
@@ -101,7 +102,8 @@ export function servicesOf({ nodes }: Pick<ClusterFacts, 'nodes'>): ServiceStatu
   })).filter((service) => service.nodes.some(({ ready }) => ready !== null))
 }
 
-export function companionProblems({ nodes, nowMs }: ClusterFacts): Problem[] {
+export function companionProblems(cluster: ClusterFacts): Problem[] {
+  const { nodes, nowMs } = cluster
   const ofNodes = nodes.flatMap((node) =>
     (node.host?.companions ?? []).flatMap((facts): Problem[] => {
       const { title, hasOwnFindings } = companionNamed(facts.name)!
@@ -124,7 +126,10 @@ export function companionProblems({ nodes, nowMs }: ClusterFacts): Problem[] {
   return [
     ...ofNodes,
     ...COMPANIONS.flatMap((companion) => missingProblems(companion, nodes)),
-    ...schemaProblems(nodes.flatMap(({ host }) => host?.companions ?? [])),
+    ...schemaProblems(
+      nodes.flatMap(({ host }) => host?.companions ?? []),
+      toolTargetOn(cluster),
+    ),
     ...mirrorProblems(mirrorStatusOf({ nodes })),
   ]
 }

@@ -123,7 +123,7 @@ export function diagnoseLocal(facts: LocalFacts): Finding[] {
           why: 'the brokers are not affected.',
           ...run('npm run provision -- apply'),
         })),
-    'the schemas': () => schemaProblems(facts.services ?? []),
+    'the schemas': () => schemaProblems(facts.services ?? [], facts.clients),
     'the mirror': () => mirrorProblems(facts.mirror),
     security: () => (facts.isOpened ? [openedProblem(facts.clients?.bootstrap)] : []),
     'the metadata': () =>

@@ -70,16 +70,21 @@ function unreported({ symptoms, asked = [] }: SymptomFacts): Problem[] {
   ]
 }
 
+export function toolTargetOn(facts: ClusterFacts): Pick<SymptomFacts, 'bootstrap' | 'isSecure'> {
+  return {
+    bootstrap: hostAndPort(facts.nodes[0]?.advertised?.[0] ?? 'HOST', 9092),
+    isSecure: (modeInEffect(facts) ?? 'none') !== 'none',
+  }
+}
+
 export function symptomsOnHosts(facts: ClusterFacts): Problem[] {
   const { nodes, view, wantedUsers: users } = facts
   const symptoms = nodes.flatMap(({ host }) => host?.symptoms ?? [])
-  const bootstrap = hostAndPort(nodes[0]?.advertised?.[0] ?? 'HOST', 9092)
-  const isSecure = (modeInEffect(facts) ?? 'none') !== 'none'
   const ids = nodes.map(({ id }) => id)
   const asked = [...(view?.image?.brokers.keys() ?? [])].filter(
     (id) => nodes[ids.indexOf(nodeOfBroker(id, ids))]?.host?.symptoms,
   )
-  return symptomProblems({ symptoms, asked, image: view?.image, users, bootstrap, isSecure }, nodes, {
+  return symptomProblems({ symptoms, asked, image: view?.image, users, ...toolTargetOn(facts) }, nodes, {
     kind: 'hosts',
     nodes,
   })

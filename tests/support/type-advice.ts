@@ -15,10 +15,19 @@ export function commandsIn({ steps = [] }: Partial<Cure>): string[] {
 }
 
 /** `cwd` must be a folder of the test, because a command without --folder is for the cluster there. */
-export function type(
+export async function type(
   line: string,
   cwd: string,
 ): Promise<{ exitCode?: number | undefined; stdout: string; stderr: string }> {
   const typed = line.replace(/^kafka-[a-z-]+/, (name) => quote(`${ROOT}/bin/${name}.sh`))
-  return execa('sh', ['-c', `${NPM}\n${typed}`], { cwd, reject: false, stdin: 'ignore', timeout: 240_000 })
+  const options = { cwd, reject: false, stdin: 'ignore', timeout: 240_000 } as const
+  const { exitCode, stdout, stderr } = await execa('sh', ['-c', `${NPM}\n${typed}`], options)
+  return { exitCode, stdout, stderr }
+}
+
+/** Resolves to standard output. Rejects unless the exit code is 0. */
+export async function obey(line: string, cwd: string): Promise<string> {
+  const { exitCode, stdout, stderr } = await type(line, cwd)
+  if (exitCode !== 0) throw new Error(`${line} exited with ${exitCode}:\n${stdout}\n${stderr}`)
+  return stdout
 }

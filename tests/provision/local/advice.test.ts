@@ -12,7 +12,7 @@ import type { Finding } from '../../../diagnosis/finding.ts'
 import { quote } from '../../../provision/commands/shell.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
-import { commandsIn, type } from '../../support/type-advice.ts'
+import { commandsIn, obey, type } from '../../support/type-advice.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { WireClient } from '../../support/wire-client.ts'
 
@@ -33,11 +33,11 @@ let client: WireClient
 const provision = (words: string) =>
   type(`npm run provision -- --local --folder ${quote(folder)} ${words}`, cwd)
 
-/** Types the last command of a message that has this word, up to the end of its line. */
-function obey(message: string, word: string, more = ''): ReturnType<typeof type> {
-  const line = message.split('\n').findLast((one) => one.includes('npm run') && one.includes(word))
-  if (line === undefined) throw new Error(`no command with ${word} in: ${message}`)
-  return type(line.slice(line.indexOf('npm run')) + more, cwd)
+/** The last command of a message that has this word, up to the end of its line. */
+function adviceIn({ stderr }: { readonly stderr: string }, word: string): string {
+  const line = stderr.match(/npm run .*/g)?.findLast((one) => one.includes(word))
+  if (line === undefined) throw new Error(`no command with ${word} in: ${stderr}`)
+  return line
 }
 
 async function findings(): Promise<Finding[]> {
@@ -66,21 +66,21 @@ beforeAll(async () => {
 
 test('for a stopped cluster', async () => {
   await provision('stop')
-  expect(await type(commandsIn((await findings())[0]!)[0]!, cwd)).toMatchObject({ exitCode: 0 })
+  await obey(commandsIn((await findings())[0]!)[0]!, cwd)
   await expectWell()
 })
 
 test('for a wrong cluster id', async () => {
   await spoil(/cluster\.id=.*/, 'cluster.id=AAAAAAAAAAAAAAAAAAAAAA')
-  expect(await obey((await provision('start')).stderr, 'recover-meta')).toMatchObject({ exitCode: 0 })
+  await obey(adviceIn(await provision('start'), 'recover-meta'), cwd)
   await expectWell()
 })
 
 test('for the disk of another node, if the others have all partitions', async () => {
   await spoil(/node\.id=2/, 'node.id=7')
-  const { exitCode, stdout } = await obey((await provision('recover-meta --node 2')).stderr, '--set-aside')
+  const stdout = await obey(adviceIn(await provision('recover-meta --node 2'), '--set-aside'), cwd)
   const [, aside] = /records are in (.*Z)\./.exec(stdout)!
-  expect([exitCode, existsSync(`${aside}/orders-0`)]).toEqual([0, true])
+  expect(existsSync(`${aside}/orders-0`)).toBe(true)
   await expectWell()
 })
 
@@ -91,7 +91,7 @@ test('for the disk of another node, if only this node had some partitions', asyn
   const { exitCode, stderr } = await provision('recover-meta --node 2 --set-aside')
   expect([exitCode, stderr]).toEqual([1, expect.stringContaining('without a leader: single-0, single-1.')])
 
-  expect(await type(/kafka-leader-election.*/.exec(stderr)![0], cwd)).toMatchObject({ exitCode: 0 })
+  await obey(/kafka-leader-election.*/.exec(stderr)![0], cwd)
   await client.write('single', 0, ['new'])
   expect(await client.readAll('single', 0)).toEqual(['new'])
 
@@ -110,6 +110,6 @@ test('for the disk of another node, if only this node had some partitions', asyn
 test('for lost metadata', async () => {
   await provision('stop')
   rmSync(path.join(folder, 'metadata.db'))
-  expect(await obey((await provision('start')).stderr, 'destroy', ' --yes')).toMatchObject({ exitCode: 0 })
+  await obey(`${adviceIn(await provision('start'), 'destroy')} --yes`, cwd)
   expect(existsSync(folder)).toBe(false)
 })

@@ -5,9 +5,11 @@ import path from 'node:path'
 import { Cluster, Producer } from '../../../client/api.ts'
 import { clusterOptionsOf } from '../../../client/properties.ts'
 import { readClientProperties } from '../../../client/properties-file.ts'
+import type { Finding } from '../../../diagnosis/finding.ts'
 import { registryOptionsOf, SchemaRegistry } from '../../../schemas/serdes/registry-client.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { fixed, useRegistry } from '../../support/registry.ts'
+import { commandsIn, obey } from '../../support/type-advice.ts'
 import { useLocalCluster } from '../../support/use-local-cluster.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
@@ -43,8 +45,19 @@ test('clients find it in their settings, the verb imports, and doctor names an u
   const { offset } = await producer.send({ topic: '_schemas', key: 'hello', value: 'world' })
   await producer.close()
   cluster.close()
-  const isNamed = async () => (await attempt('doctor')).stdout.includes(`schemas discard ${offset}`)
+  let finding: Finding | undefined
+  const isNamed = async (): Promise<boolean> => {
+    const { findings } = JSON.parse((await attempt('doctor --json')).stdout) as { findings: Finding[] }
+    finding = findings.find(({ about }) => about === String(offset))
+    return finding !== undefined
+  }
   await waitUntil(isNamed, 'doctor names the record', 120_000)
-  await run(`schemas discard ${offset}`)
+  const [read, discard] = commandsIn(finding!)
+  const cwd = path.dirname(folder)
+  const { snippet } = JSON.parse(await run('add-user boss --admin --json')) as { snippet: string }
+  writeFileSync(path.join(cwd, 'client.properties'), snippet)
+  expect(await obey(read!, cwd)).toBe('hello\tworld')
+  await obey(discard!, cwd)
   expect(await isNamed()).toBe(false)
+  expect(await run('schemas list')).toMatch(/^old-value.*\norders-value/)
 }, 600_000)
