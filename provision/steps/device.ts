@@ -176,7 +176,7 @@ function usable({ host, name, folder, encryption, found }: SeenDevice): string {
         : `${fileSystem}, not ${USABLE.join(' or ')}`
     throw new HostError(
       `${host.name}: ${name} holds ${content}. Check that dataDevice names the right disk. To erase everything on it, ` +
-        `run "wipefs --all ${name}" on the host and provision again.`,
+        `run "sudo wipefs --all ${name}" on the host and provision again.`,
     )
   }
   if (mounted !== undefined && mounted !== (encryption.opened ?? device)) {

@@ -15,9 +15,11 @@ import {
   type FoundDevice,
 } from '../../../provision/commands/device.ts'
 import type { Command } from '../../../provision/commands/shell.ts'
+import * as steps from '../../../provision/steps/device.ts'
 import { ext4Disks } from '../../setup/small-disks.ts'
 import { LoopDevice } from '../../support/loop-device.ts'
 import { describeWith } from '../../support/requires.ts'
+import { ScriptedHost } from '../../support/scripted-host.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 
 const TABLE = `# /etc/fstab: static file system information.
@@ -99,10 +101,16 @@ await describeWith(ext4Disks, 'a device', () => {
     )
   }, 60_000)
 
-  test('with partitions is not formatted', async () => {
+  test('with partitions is formatted only after the printed wipefs', async () => {
     writeFileSync(device.path, partitionTable(), { flag: 'r+' })
     expect(await look()).toMatchObject({ fileSystem: 'partitions' })
     await expect(run(makeFileSystem(device.path))).rejects.toThrow('is not empty')
+    const inventory = { id: 1, name: 'b', address: '', sshHost: '', sshPort: 22, sshUser: '', hostKeys: [] }
+    const host = new ScriptedHost([[/if ! real=/, await run(lookAtDevice(device.path, logs, table))]])
+    const node = { inventory: { ...inventory, dataDevice: device.path, encrypt: false }, host }
+    const refusal = await steps.lookAtDevice(node, { name: 'b', path: 'cluster.yaml' }).catch(String)
+    await execa('sh', ['-c', /run "sudo (.*)" on the host/.exec(refusal as string)![1]!])
+    await run(makeFileSystem(device.path))
   }, 60_000)
 
   test('reports the files that its mount would hide', async () => {
