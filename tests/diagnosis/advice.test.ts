@@ -114,7 +114,7 @@ test('a quota is shown, and if it blocks clients, only that quota is removed', a
     ['client-id', null],
   ] as const
   const pausing = (pauseMs: number): Problem[] => {
-    const throttle = { key: 'producer_byte_rate', limit: 1, entity, pauseMs }
+    const throttle = { key: 'producer_byte_rate', limit: 1, entity, pauseMs, pausesCanary: false }
     const refusal = {
       error: 'THROTTLED',
       api: 'Produce',

@@ -383,7 +383,7 @@ test('a name that DNS does not know gets its own alert while another node is gon
   const broker = { nodeId: 2, host: 'localhost', port: 1, rack: null }
   const { failure } = await visit(cluster, broker, false, new ManualClock())
   lookup.mockRestore()
-  await cluster.close()
+  cluster.close()
   const report = { broker: 2, times: {}, isSlow: false, isWell: false, failure, failingSinceMs: 0 }
   const [found] = findingsOf(canaryProblems([report], [{ id: 2, address: '' }], PLACE), PLACE)
   expect(found!.cause).toMatch(/^DNS does not know/)

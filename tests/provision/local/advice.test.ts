@@ -44,9 +44,9 @@ async function findings(): Promise<Finding[]> {
   return (JSON.parse((await provision('doctor --json')).stdout) as { findings: Finding[] }).findings
 }
 
-async function expectWell(): Promise<void> {
+async function recordsOnceWell(): Promise<string[]> {
   await waitUntil(async () => (await provision('doctor')).exitCode === 0, 'all is well', 120_000)
-  expect(await client.readAll('orders', 0)).toEqual(RECORDS)
+  return client.readAll('orders', 0)
 }
 
 async function spoil(from: RegExp, to: string): Promise<void> {
@@ -67,13 +67,13 @@ beforeAll(async () => {
 test('for a stopped cluster', async () => {
   await provision('stop')
   await obey(commandsIn((await findings())[0]!)[0]!, cwd)
-  await expectWell()
+  expect(await recordsOnceWell()).toEqual(RECORDS)
 })
 
 test('for a wrong cluster id', async () => {
   await spoil(/cluster\.id=.*/, 'cluster.id=AAAAAAAAAAAAAAAAAAAAAA')
   await obey(adviceIn(await provision('start'), 'recover-meta'), cwd)
-  await expectWell()
+  expect(await recordsOnceWell()).toEqual(RECORDS)
 })
 
 test('for the disk of another node, if the others have all partitions', async () => {
@@ -81,7 +81,7 @@ test('for the disk of another node, if the others have all partitions', async ()
   const stdout = await obey(adviceIn(await provision('recover-meta --node 2'), '--set-aside'), cwd)
   const [, aside] = /records are in (.*Z)\./.exec(stdout)!
   expect(existsSync(`${aside}/orders-0`)).toBe(true)
-  await expectWell()
+  expect(await recordsOnceWell()).toEqual(RECORDS)
 })
 
 test('for the disk of another node, if only this node had some partitions', async () => {
@@ -103,7 +103,7 @@ test('for the disk of another node, if only this node had some partitions', asyn
   renameSync(own, logs)
   writeFileSync(meta, readFileSync(meta, 'utf8').replace('node.id=7', 'node.id=2'))
   await provision('start')
-  await expectWell()
+  expect(await recordsOnceWell()).toEqual(RECORDS)
   expect(await client.readAll('single', 1)).toEqual(RECORDS)
 })
 
