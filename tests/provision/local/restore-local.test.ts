@@ -17,6 +17,7 @@ import { both, describeWith } from '../../support/requires.ts'
 import { type S3Server, startS3Server } from '../../support/seaweedfs.ts'
 import { slowTest } from '../../support/slow-test.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
+import { obey } from '../../support/type-advice.ts'
 import { useLocalCluster } from '../../support/use-local-cluster.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { WireClient } from '../../support/wire-client.ts'
@@ -53,6 +54,14 @@ await describeWith(both(seaweedfs, kafkaTools), 'a restore on this machine', ([p
   }
   const consume = (count: number) =>
     verifiable('kafka-verifiable-consumer', count, '--group-id', 'shop', '--verbose')
+
+  /** Gives the name of the deleted topic to a new one. */
+  async function adviceForTakenName(): Promise<string[]> {
+    await client.createTopic('orders')
+    await client.write('orders', 0, ['new'])
+    const { stderr } = await cluster.attempt('restore --topic orders --yes')
+    return stderr.match(/npm run .*/g)!.map((line) => `${line} --yes`)
+  }
 
   beforeAll(async () => {
     Object.assign(process.env, { BROKERKIT_AGE_KEY: await newPrivateKey(), BROKERKIT_UI: 'off' })
@@ -141,7 +150,11 @@ await describeWith(both(seaweedfs, kafkaTools), 'a restore on this machine', ([p
       await client.deleteTopic('orders')
       expect(await cluster.run('restore --list')).toMatch(/^orders /m)
       expect((await cluster.attempt('restore --topic orders')).stderr).toContain('--yes')
-      expect(await cluster.run('restore --topic orders --yes')).toContain('have their offsets again:\n  shop')
+      const [, instead] = await adviceForTakenName()
+      await client.deleteTopic('orders')
+      expect(await obey(instead!, path.dirname(cluster.folder))).toContain(
+        'have their offsets again:\n  shop',
+      )
       expect(await client.readAll('orders', 0)).toHaveLength(RECORDS)
       expect((await cluster.attempt('restore --from-bucket --yes')).stderr).toContain(
         'never replaces records',
@@ -166,6 +179,18 @@ await describeWith(both(seaweedfs, kafkaTools), 'a restore on this machine', ([p
     async () => {
       await cluster.run(`${bucket()} restore --from-bucket --at ${beforeDeletion} --yes`)
       expect(await client.readAll('orders', 0)).toHaveLength(RECORDS)
+    },
+    TIMEOUT_MS,
+  )
+
+  slowTest(
+    'a deleted topic is restored beside a new one with its name',
+    async () => {
+      await client.deleteTopic('orders')
+      const [beside] = await adviceForTakenName()
+      await obey(beside!, path.dirname(cluster.folder))
+      expect(await client.readAll('orders-restored', 0)).toHaveLength(RECORDS)
+      expect(await client.readAll('orders', 0)).toEqual(['new'])
     },
     TIMEOUT_MS,
   )
