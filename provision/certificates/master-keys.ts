@@ -192,7 +192,7 @@ export function lostText({ name, file }: KeptKey): string {
   return (
     `records are encrypted with the master key ${name}, but neither a broker nor this machine has it. A new key could not open ` +
     `them, so none was made. Put your copy at ${file}, and run: npm run provision -- master-key ${name}. If it is lost for good, ` +
-    'give the topics that have used it a key with another name. Their old records stay unreadable'
+    'give the topics that have used it a key with another name. Their old records stay unreadable, and doctor reports the key until these topics are deleted'
   )
 }
 
