@@ -264,7 +264,7 @@ await describeInBrowser('the page', (open) => {
     await finding.getByRole('button', { name: 'Copy' }).first().click()
     const copied = () => page.evaluate<string>('navigator.clipboard.readText()')
     await waitUntil(async () => (await copied()) !== '', 'the command is copied')
-    expect(await copied()).toMatch(/^npm run provision -- start/)
+    expect(await copied()).toMatch(/^npm run provision -- (--folder \S+ )?start$/)
     await page.getByRole('link', { name: 'Overview' }).click()
     await demo.brokers.start(2)
     await page.getByRole('row', { name: /Node 2 Up/ }).waitFor()

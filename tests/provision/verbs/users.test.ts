@@ -123,7 +123,7 @@ test('access names the missing line, plan shows it, and apply makes it true', as
     exitCode: 2,
     stdout: expect.stringContaining('read Group:billing'),
   })
-  expect(await run('apply')).toContain('npm run provision -- remove-user admin')
+  expect(await run('apply')).toMatch(/npm run provision -- --folder \S+ remove-user admin/)
   expect(await run('access shop read Group:billing')).toContain('decides: read Group:billing')
   expect(await run('plan')).toContain('nothing to do')
   expect(await seenAtEachBroker(cluster.firstUser!)).toEqual(Array(3).fill('orders,pay-in'))
