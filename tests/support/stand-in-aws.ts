@@ -14,6 +14,9 @@ const BIN = path.join(ROOT, 'node_modules/.bin')
 const START_TIMEOUT_MS = 120_000
 const ANSWER_TIMEOUT_MS = 50_000
 
+type Fields = Readonly<Record<string, string>>
+type Answer = Readonly<Record<string, XmlValue>>
+
 export interface Tools {
   readonly moto: Moto
   readonly terraform: Terraform
@@ -42,7 +45,12 @@ export class StandInAws {
   static async start(tools: Tools, folder: string): Promise<StandInAws> {
     await mkdir(folder, { recursive: true })
     const server = spawn(tools.moto.path, ['-H', '127.0.0.1', '-p', '0'], {
-      env: { ...process.env, MOTO_AMIS_PATH: path.join(ROOT, 'tests/fixtures/moto-amis.json') },
+      env: {
+        ...process.env,
+        MOTO_AMIS_PATH: path.join(ROOT, 'tests/fixtures/moto-amis.json'),
+        PYTHONPATH: path.dirname(path.join(ROOT, 'tests/fixtures/moto-like-aws/sitecustomize.py')),
+        PYTHONDONTWRITEBYTECODE: '1',
+      },
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     try {
@@ -80,22 +88,47 @@ export class StandInAws {
     return Array.isArray(list) ? (list as Record<string, XmlValue>[]) : []
   }
 
-  async callEc2(
-    region: string,
-    action: string,
-    parameters: Readonly<Record<string, string>> = {},
-  ): Promise<Readonly<Record<string, XmlValue>>> {
-    const credential = `Credential=test/20260101/${region}/ec2/aws4_request, SignedHeaders=host, Signature=none`
-    const response = await fetch(this.#url, {
-      method: 'POST',
-      headers: { authorization: `AWS4-HMAC-SHA256 ${credential}` },
-      body: new URLSearchParams({ Action: action, Version: '2016-11-15', ...parameters }),
+  callEc2(region: string, action: string, parameters: Fields = {}): Promise<Answer> {
+    const body = new URLSearchParams({ Action: action, Version: '2016-11-15', ...parameters })
+    return this.#callXml(`${region}/ec2`, '', body)
+  }
+
+  callIam(action: string, parameters: Fields = {}): Promise<Answer> {
+    const body = new URLSearchParams({ Action: action, Version: '2010-05-08', ...parameters })
+    return this.#callXml('us-east-1/iam', '', body)
+  }
+
+  /** A GET, or with `xml` a POST. */
+  callRoute53(resource: string, xml?: string): Promise<Answer> {
+    return this.#callXml('us-east-1/route53', `/2013-04-01/${resource}`, xml)
+  }
+
+  async callKms(region: string, action: string, parameters: object = {}): Promise<unknown> {
+    const headers = { 'x-amz-target': `TrentService.${action}`, 'content-type': 'application/x-amz-json-1.1' }
+    return JSON.parse((await this.#call(`${region}/kms`, '', JSON.stringify(parameters), headers)) || 'null')
+  }
+
+  async #callXml(scope: string, resource: string, body?: string | URLSearchParams): Promise<Answer> {
+    const answer = parseXml(await this.#call(scope, resource, body)) as Readonly<Record<string, Answer>>
+    return Object.values(answer)[0] ?? {}
+  }
+
+  /** `scope` is "region/service". */
+  async #call(
+    scope: string,
+    resource: string,
+    body?: string | URLSearchParams,
+    headers = {},
+  ): Promise<string> {
+    const credential = `Credential=test/20260101/${scope}/aws4_request, SignedHeaders=host, Signature=none`
+    const response = await fetch(this.#url + resource, {
+      ...(body !== undefined && { method: 'POST', body }),
+      headers: { ...headers, authorization: `AWS4-HMAC-SHA256 ${credential}` },
       signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS),
     })
     const text = await response.text()
-    if (!response.ok) throw new Error(`${action} answered ${response.status}: ${text}`)
-    const answer = parseXml(text) as { readonly [name: string]: { readonly [set: string]: XmlValue } }
-    return Object.values(answer)[0] ?? {}
+    if (!response.ok) throw new Error(`${scope}${resource} answered ${response.status}: ${text}`)
+    return text
   }
 
   /** Creates a bucket, or an object in one ("bucket/key"). */

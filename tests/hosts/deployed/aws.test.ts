@@ -131,7 +131,6 @@ await describeWith(both(both(cloudImage, etcd), standInTools), 'on AWS', ([[imag
     }
   })
 
-  // This comes before the other changes, because moto fails each later deploy that keeps a private zone.
   change('brokers change from names to addresses', async () => {
     operator.edit({ 'aws/privateDns/enabled': false })
     await operator.run('apply')
