@@ -100,7 +100,16 @@ export class BrokerNode extends Construct {
       },
       tags,
       lifecycle: {
-        ignoreChanges: ['ami', 'user_data', 'key_name', 'subnet_id', 'private_ip', 'placement_group'],
+        ignoreChanges: [
+          'ami',
+          'user_data',
+          'key_name',
+          'subnet_id',
+          'private_ip',
+          'placement_group',
+          // Others may attach further groups.
+          'vpc_security_group_ids',
+        ],
         precondition: [
           {
             condition: Fn.contains(parts.zonesWithType, availabilityZone),

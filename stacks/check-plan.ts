@@ -1,6 +1,6 @@
 /**
  * Runs in the folder of a stack, with the arguments of `terraform apply`. Exits with 1 if that apply would harm the cluster.
- * For `--replace`, it prints the further argument that the apply needs.
+ * It prints the further arguments that the apply needs, one on each line.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import os from 'node:os'
@@ -9,6 +9,7 @@ import process from 'node:process'
 import { execa, ExecaError } from 'execa'
 import { INVENTORY_OUTPUT } from '../provision/cluster-file/inventory.ts'
 import { ProvisionError } from '../provision/operator/provision-error.ts'
+import { foreignTags, keeping, outsideWarnings } from './outside-changes.ts'
 import {
   instanceAddress,
   planWarnings,
@@ -50,8 +51,11 @@ async function check(): Promise<void> {
   await terraform('plan', '-input=false', `-out=${file}`, ...flags, ...replace)
   const plan = JSON.parse(await terraform('show', '-json', file)) as Plan
   refuseDeletions(plan, request)
-  for (const warning of planWarnings(plan)) console.error(`Warning: ${warning}`)
-  console.log(replace.join(''))
+  const tags = foreignTags(plan)
+  if (tags.length > 0) console.error(`Keeping the tags that others have added: ${JSON.stringify(tags)}`)
+  for (const warning of [...planWarnings(plan), ...outsideWarnings(plan)])
+    console.error(`Warning: ${warning}`)
+  console.log([...replace, ...(tags.length === 0 ? [] : [keeping(tags)])].join('\n'))
 }
 
 async function terraform(...words: readonly string[]): Promise<string> {

@@ -2,7 +2,16 @@
  * Makes the machines of one cluster on AWS. They are one Terraform stack, so they are made and deleted together, and one plan
  * shows all effects of a change (docs/design/aws.md). The main output of the stack is an inventory.
  */
-import { Fn, LocalBackend, Op, S3Backend, TerraformOutput, TerraformStack } from 'cdktf'
+import {
+  DataResource,
+  Fn,
+  LocalBackend,
+  Op,
+  S3Backend,
+  TerraformOutput,
+  TerraformStack,
+  TerraformVariable,
+} from 'cdktf'
 import type { Construct } from 'constructs'
 import { DataAwsPartition } from '@cdktf/provider-aws/lib/data-aws-partition/index.js'
 import { KeyPair } from '@cdktf/provider-aws/lib/key-pair/index.js'
@@ -22,6 +31,7 @@ import { KmsKeys } from './kms-keys.ts'
 import { Network } from './network.ts'
 import { NodeRole } from './node-role.ts'
 import { OneAtATime } from './one-at-a-time.ts'
+import { FOREIGN_TAGS, literally, OWN_TAGS } from './outside-changes.ts'
 import { PrivateNames } from './private-names.ts'
 import { compareWithQuotas } from './quotas.ts'
 import type { StackSettings } from './settings.ts'
@@ -47,15 +57,7 @@ export class ClusterStack extends TerraformStack {
   ) {
     super(scope, settings.cluster)
     this.keepStateIn(settings.backend)
-    new AwsProvider(this, 'aws', {
-      region: settings.region,
-      // The provider's list lacks newer regions.
-      skipRegionValidation: true,
-      ...(maxRetries !== undefined && { maxRetries }),
-      defaultTags: [
-        { tags: { Cluster: settings.cluster, ManagedBy: 'brokerkit', ...literally(settings.tags) } },
-      ],
-    })
+    this.useProvider(settings, maxRetries)
     const network = new Network(this, settings)
     const role = settings.instanceProfile === undefined ? new NodeRole(this, settings) : undefined
     const shared = this.sharedParts(settings, network, role)
@@ -85,6 +87,26 @@ export class ClusterStack extends TerraformStack {
       ...(bucket?.url !== undefined && { bucket: bucket.url }),
     }
     new TerraformOutput(this, INVENTORY_OUTPUT, { value: inventory, staticId: true })
+  }
+
+  private useProvider({ region, cluster, tags }: StackSettings, maxRetries: number | undefined): void {
+    const own = Object.entries({ Cluster: cluster, ManagedBy: 'brokerkit', ...tags }).map(
+      ([name, value]) => [literally(name), literally(value)] as const,
+    )
+    const foreign = new TerraformVariable(this, FOREIGN_TAGS, { type: 'list(string)', default: [] })
+    foreign.overrideLogicalId(FOREIGN_TAGS)
+    new AwsProvider(this, 'aws', {
+      region,
+      // The provider's list lacks newer regions.
+      skipRegionValidation: true,
+      ...(maxRetries !== undefined && { maxRetries }),
+      defaultTags: [{ tags: Object.fromEntries(own) }],
+      ignoreTags: [{ keys: foreign.listValue }],
+    })
+    // Without this record, a tag that has left aws.tags would look like somebody else's.
+    new DataResource(this, OWN_TAGS, { input: { names: own.map(([name]) => name) } }).overrideLogicalId(
+      OWN_TAGS,
+    )
   }
 
   private sharedParts(settings: StackSettings, { vpcId, offerings }: Network, role?: NodeRole): SharedParts {
@@ -131,10 +153,4 @@ export class ClusterStack extends TerraformStack {
       this.addOverride('terraform.backend.s3', backend.s3)
     }
   }
-}
-
-/** Escapes `${…}` and `%{…}`. Terraform would evaluate them, with functions that can read files of this machine. */
-function literally(tags: Readonly<Record<string, string>>): Record<string, string> {
-  const escaped = (text: string): string => text.replaceAll(/[$%](?=\{)/g, '$&$&')
-  return Object.fromEntries(Object.entries(tags).map(([name, value]) => [escaped(name), escaped(value)]))
 }

@@ -41,6 +41,8 @@ export class KmsEndpoint extends Construct {
       // The usual name of KMS then leads here, so brokers need no setting.
       privateDnsEnabled: true,
       tags,
+      // Others may attach further groups.
+      lifecycle: { ignoreChanges: ['security_group_ids'] },
     })
   }
 }

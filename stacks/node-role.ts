@@ -18,6 +18,9 @@ const SESSION_ACTIONS = [
   'ssmmessages:OpenDataChannel',
 ]
 
+/** Others may give a role a permissions boundary. */
+export const KEEP_BOUNDARY = { lifecycle: { ignoreChanges: ['permissions_boundary'] } }
+
 export class NodeRole extends Construct {
   readonly roleId: string
   readonly profileName: string
@@ -33,6 +36,7 @@ export class NodeRole extends Construct {
       assumeRolePolicy: policy([
         { Effect: 'Allow', Principal: { Service: 'ec2.amazonaws.com' }, Action: 'sts:AssumeRole' },
       ]),
+      ...KEEP_BOUNDARY,
     })
     if (sessionManager) {
       new IamRolePolicy(this, 'sessions', {

@@ -15,6 +15,8 @@ export interface DeployRequest {
 /** What `terraform show -json` prints. */
 export interface Plan {
   readonly resource_changes?: readonly ResourceChange[]
+  /** From what the state has stored to what AWS has now. */
+  readonly resource_drift?: readonly ResourceChange[]
 }
 
 export interface ResourceChange {
@@ -27,14 +29,24 @@ export interface ResourceChange {
   }
 }
 
-interface Attributes {
+type Tags = Readonly<Record<string, string>> | null
+
+export interface Attributes {
+  readonly id?: string
+  readonly arn?: string
   readonly name?: string
   readonly description?: string
   readonly size?: number
-  readonly root_block_device?: readonly { readonly volume_size?: number }[]
+  readonly root_block_device?: readonly { readonly volume_size?: number; readonly tags?: Tags }[]
   readonly instance_type?: string
   readonly instance_state?: string
   readonly referenced_security_group_id?: string | null
+  readonly vpc_security_group_ids?: readonly string[]
+  readonly vpc_id?: string
+  readonly vpc?: readonly { readonly vpc_id: string }[]
+  readonly tags?: Tags
+  readonly tags_all?: Tags
+  readonly input?: { readonly names?: readonly string[] } | null
 }
 
 const SHOWN_RESOURCES = 6
@@ -212,7 +224,7 @@ function partOf(resource: ResourceChange, leaving: ReadonlySet<string>): string 
 }
 
 /** "demo-2" of aws_instance.demo-2_instance_B8830D46, and of aws_route53_record.names_demo-2_1C2D3E4F. */
-function nodeOf({ address }: Pick<ResourceChange, 'address'>): string {
+export function nodeOf({ address }: Pick<ResourceChange, 'address'>): string {
   return /\.(?:names_)?([^_]*)/.exec(address)![1]!
 }
 

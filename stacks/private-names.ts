@@ -2,6 +2,7 @@
  * Gives the nodes names in a private DNS zone of their VPC. Brokers advertise these names. Clients keep using a name, and its
  * record follows the node's address (docs/design/aws.md).
  */
+import { DataResource } from 'cdktf'
 import { Construct } from 'constructs'
 import { Route53Record } from '@cdktf/provider-aws/lib/route53-record/index.js'
 import { Route53Zone } from '@cdktf/provider-aws/lib/route53-zone/index.js'
@@ -17,14 +18,22 @@ export class PrivateNames extends Construct {
   constructor(scope: Construct, { zone, zoneId }: ZoneSettings, cluster: string, vpcId: string) {
     super(scope, 'names')
     this.zone = zone
-    this.zoneId =
-      zoneId ??
-      new Route53Zone(this, 'zone', {
-        name: zone,
-        comment: `The nodes of the cluster ${cluster}`,
-        vpc: [{ vpcId }],
-        tags: { Name: cluster },
-      }).zoneId
+    this.zoneId = zoneId ?? this.makeZone(cluster, vpcId)
+  }
+
+  /** Others may associate the zone with their VPCs. So Terraform ignores that list, and another VPC of the nodes gets a new zone. */
+  private makeZone(cluster: string, vpcId: string): string {
+    const record = new DataResource(this, 'vpc', { input: { vpcId } })
+    return new Route53Zone(this, 'zone', {
+      name: this.zone,
+      comment: `The nodes of the cluster ${cluster}`,
+      vpc: [{ vpcId }],
+      tags: { Name: cluster },
+      lifecycle: {
+        ignoreChanges: ['vpc'],
+        replaceTriggeredBy: [`${record.terraformResourceType}.${record.friendlyUniqueId}`],
+      },
+    }).zoneId
   }
 
   /** Makes the name of a node. The returned name is known once the record exists. */

@@ -1,8 +1,11 @@
 #!/bin/sh
 # Terraform, as cdktf runs it under `npm run deploy` (deploy.ts).
-set -eu
+set -euf
 if [ "${1-}" = apply ]; then
-  replace=$("$BROKERKIT_NODE_PROGRAM" "${0%/*}/check-plan.ts" "$@")
-  if [ -n "$replace" ]; then set -- "$@" "$replace"; fi
+  more=$("$BROKERKIT_NODE_PROGRAM" "${0%/*}/check-plan.ts" "$@")
+  # Each line is one argument.
+  IFS='
+'
+  set -- "$@" $more
 fi
 exec "$BROKERKIT_TERRAFORM" "$@"

@@ -238,7 +238,10 @@ test('the stack has no private key, and outputs the host keys of the running ins
   for (const { hostKeys } of nodes) {
     expect(hostKeys).toEqual([expect.stringMatching(/^\$\{terraform_data\..*\.output\["publicKey"\]\}$/)])
   }
-  const kept = resources('terraform_data').filter(({ input }) => input !== undefined)
+  // The records of the VPC and of the tags follow cluster.yaml.
+  const kept = resources('terraform_data').filter(
+    ({ input }) => input !== undefined && !/^\{"(vpcId|names)"/.test(JSON.stringify(input)),
+  )
   for (const { lifecycle } of kept) expect(lifecycle?.['ignore_changes']).toEqual(['input'])
   // The record of a host key is replaced with its instance. The record of the architecture stays.
   const ofHostKey = {
@@ -271,4 +274,17 @@ test('a host key is made again if its private key is lost', async () => {
   await rm(path.join(folder, 'keys/host-keys/demo-1'))
   const again = await ensureHostKeys(path.join(folder, 'keys'), ['demo-1'])
   expect(again.get('demo-1')?.publicKey).not.toBe(first.get('demo-1')?.publicKey)
+})
+
+test('Terraform leaves alone what others attach to roles, machines, endpoints and the zone', async () => {
+  const { resources } = await synthesize(clusterFile('publicAddresses: false, kmsKeys: [alias/a]'))
+  const ignored = (type: string): unknown[] =>
+    resources(type).map(({ lifecycle }) => lifecycle?.['ignore_changes'])
+  expect(ignored('aws_iam_role')).toEqual([['permissions_boundary'], ['permissions_boundary']])
+  expect(ignored('aws_instance')[0]).toContain('vpc_security_group_ids')
+  expect(ignored('aws_vpc_endpoint')).toEqual([['security_group_ids']])
+  expect(resources('aws_route53_zone')[0]!.lifecycle).toEqual({
+    ignore_changes: ['vpc'],
+    replace_triggered_by: [expect.stringMatching(/^terraform_data\.names_vpc_/)],
+  })
 })

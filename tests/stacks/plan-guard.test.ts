@@ -5,12 +5,14 @@ import path from 'node:path'
 import { execa } from 'execa'
 
 import { parseClusterFile } from '../../provision/cluster-file/cluster-file.ts'
+import { foreignTags, keeping, outsideWarnings } from '../../stacks/outside-changes.ts'
 import {
   instanceAddress,
   planWarnings,
   refuseDeletions,
   type DeployRequest,
   type Plan,
+  type ResourceChange,
 } from '../../stacks/plan-guard.ts'
 import { readSettings, zoneWarnings } from '../../stacks/settings.ts'
 import { awsClusterFile, synthesize } from '../support/synthesized-stack.ts'
@@ -171,4 +173,99 @@ test.each([
   const text = awsClusterFile('', '', ids.map((id) => `{ id: ${id} }`).join())
   const settings = await readSettings(parseClusterFile(text, path.join(folder, 'cluster.yaml')))
   expect(zoneWarnings(settings)).toEqual(warnings.map((one) => expect.stringMatching(one)))
+})
+
+function changeOf(
+  address: string,
+  actions: string,
+  before: object | null,
+  after: object | null = before,
+): ResourceChange {
+  return { type: address.split('.')[0]!, address, change: { actions: actions.split(' '), before, after } }
+}
+
+describe('what others have attached', () => {
+  const MACHINE = 'aws_instance.demo-2_instance'
+  const group = changeOf('aws_security_group.firewall_nodes', 'no-op', { id: 'sg-own', vpc_id: 'vpc-own' })
+  const warningsOf = (...changes: ResourceChange[]): string[] =>
+    outsideWarnings({ resource_changes: [group, ...changes] })
+  const undone = (stored: object, present: object, planned: object): string[] =>
+    outsideWarnings({
+      resource_drift: [changeOf(MACHINE, 'update', stored, present)],
+      resource_changes: [changeOf(MACHINE, 'update', present, planned)],
+    }).flatMap((warning) => warning.match(/(?<=instance: ).*/g) ?? [])
+  const tagged = (tags: object, defaults = {}) => ({ tags, tags_all: { ...defaults, ...tags } })
+
+  test('a tag is foreign unless this deploy or the last one sets it', () => {
+    const present = {
+      ...tagged({ Name: 'a', Cost: '1', Former: '2' }),
+      root_block_device: [tagged({ Backup: '' })],
+    }
+    const resource_changes = [
+      changeOf(MACHINE, 'update', present, tagged({ Name: 'a' })),
+      changeOf(
+        'terraform_data.own_tags',
+        'update',
+        { input: { names: ['Former'] } },
+        { input: { names: [] } },
+      ),
+    ]
+    expect(foreignTags({ resource_changes })).toEqual(['Backup', 'Cost'])
+  })
+
+  test("Terraform evaluates nothing in a tag's name", () => {
+    expect(keeping(['${file("x")}', 'a\nb'])).toBe('-var=foreign_tags=["$${file(\\"x\\")}","a\\nb"]')
+  })
+
+  test('an update that undoes a change from outside names it', () => {
+    expect(undone({ profile: 'ours' }, { profile: 'theirs' }, { profile: 'ours' })).toEqual([
+      'profile is "theirs"',
+    ])
+    expect(undone({ actions: ['a'] }, { actions: ['a', 'b'] }, { actions: ['a'] })).toEqual([
+      'actions is ["a","b"]',
+    ])
+    const ours = tagged({}, { Owner: 'ann' })
+    expect(undone(ours, tagged({ Owner: 'bob', Cost: '1' }), ours)).toEqual(['the tag Owner is "bob"'])
+  })
+
+  test('a change of cluster.yaml, a change that stays, and a value that is not known yet are no reason to warn', () => {
+    const root = (volume_size: number, iops: number) => ({ root_block_device: [{ volume_size, iops }] })
+    expect(undone(root(30, 3000), root(30, 4000), root(50, 4000))).toEqual([])
+    expect(
+      undone(tagged({}, { Owner: 'ann' }), tagged({ Owner: 'ann' }), tagged({}, { Owner: 'bob' })),
+    ).toEqual([])
+    expect(undone({ public_ip: '' }, { public_ip: '203.0.113.1' }, {})).toEqual([])
+  })
+
+  test('a new machine loses groups and tags', () => {
+    const present = { vpc_security_group_ids: ['sg-own', 'sg-scan'], ...tagged({ Name: 'a', Cost: '1' }) }
+    expect(warningsOf(changeOf(MACHINE, 'delete create', present, tagged({ Name: 'a' })))).toEqual([
+      expect.stringMatching(/new machine of demo-2 .*: the security group sg-scan, the tag Cost\. /),
+    ])
+    expect(warningsOf(changeOf(MACHINE, 'no-op', present))).toEqual([])
+    expect(warningsOf(changeOf(MACHINE, 'delete', present, null))).toEqual([])
+  })
+
+  test("a machine without the cluster's group gets the command that adds it to the others", () => {
+    const present = {
+      id: 'i-2',
+      arn: 'arn:aws:ec2:eu-west-1:1:instance/i-2',
+      vpc_security_group_ids: ['sg-scan'],
+    }
+    expect(warningsOf(changeOf(MACHINE, 'no-op', present))).toEqual([
+      expect.stringMatching(/--region eu-west-1 --instance-id i-2 --groups sg-own sg-scan$/),
+    ])
+  })
+
+  test('a deleted zone loses its associations', () => {
+    const zone = (actions: string, ...ids: string[]) =>
+      changeOf('aws_route53_zone.names_zone', actions, {
+        name: 'demo.internal',
+        vpc: ids.map((vpc_id) => ({ vpc_id })),
+      })
+    expect(warningsOf(zone('delete create', 'vpc-own', 'vpc-shop'))).toEqual([
+      expect.stringContaining('associations with vpc-shop.'),
+    ])
+    expect(warningsOf(zone('delete', 'vpc-own'), zone('no-op', 'vpc-own', 'vpc-shop'))).toEqual([])
+  })
 })

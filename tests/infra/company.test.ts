@@ -1,0 +1,151 @@
+/**
+ * `npm run deploy` in an account in which other teams change things too, with moto in the place of AWS. The tests build on each
+ * other.
+ */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { stringify } from 'yaml'
+import { describeWith } from '../support/requires.ts'
+import { slowTest } from '../support/slow-test.ts'
+import { ROOT, runStep, StandInAws, standInTools } from '../support/stand-in-aws.ts'
+import { PUBLIC_KEY } from '../support/synthesized-stack.ts'
+import { tempFolder } from '../support/temp-folder.ts'
+
+const TIMEOUT_MS = 600_000
+const REGION = 'eu-central-1'
+const BOUNDARY = 'arn:aws:iam::123456789012:policy/boundary'
+const folder = tempFolder()('cluster')
+const stateFile = path.join(folder, '.brokerkit/demo/terraform.tfstate')
+
+/** The fields that are read here, of whichever type has them. */
+interface Resource {
+  readonly id: string
+  readonly vpc_id: string
+  readonly primary_network_interface_id: string
+  readonly root_block_device: readonly { readonly volume_id: string }[]
+}
+
+/** `address` is the beginning of a resource's address in Terraform's state. */
+function deployed(address: string): Resource {
+  const { resources } = JSON.parse(readFileSync(stateFile, 'utf8')) as {
+    resources: { type: string; name: string; instances: { attributes: Resource }[] }[]
+  }
+  return resources.find(({ type, name }) => `${type}.${name}`.startsWith(address))!.instances[0]!.attributes
+}
+
+let section: object = {
+  region: REGION,
+  sshFrom: ['203.0.113.0/24'],
+  clientsFrom: ['10.20.0.0/16', '10.99.0.0/16'],
+  // moto has neither of these.
+  placementGroup: false,
+  snapshots: { keep: 0 },
+}
+
+/** Changes keys of the section aws. */
+function edit(keys: object): void {
+  section = { ...section, ...keys }
+  const nodes = [{ id: 1 }, { id: 2 }, { id: 3 }]
+  const file = { name: 'demo', nodes, ssh: { identityFile: 'id' }, broker: { processes: 2 }, aws: section }
+  writeFileSync(path.join(folder, 'cluster.yaml'), stringify(file))
+}
+
+await describeWith(standInTools, "in a company's account", (tools) => {
+  let aws: StandInAws
+  let foreignGroup: string
+
+  function run(flags: string): Promise<string> {
+    const line = `npm run deploy -- ${flags} --skip-provider-lock --no-color --output`
+    const env = { ...aws.environment, CLUSTER_FILE: path.join(folder, 'cluster.yaml') }
+    return runStep([...line.split(/ +/), path.join(folder, 'out')], { cwd: ROOT, env, timeoutMs: TIMEOUT_MS })
+  }
+  const deploy = (flags = ''): Promise<string> => run(`--auto-approve ${flags}`)
+  const ec2 = (action: string, fields: Record<string, string>) => aws.callEc2(REGION, action, fields)
+
+  const tag = (id: string, key: string, value: string) =>
+    ec2('CreateTags', { 'ResourceId.1': id, 'Tag.1.Key': key, 'Tag.1.Value': value })
+
+  async function tagsOf(id: string): Promise<Record<string, string>> {
+    const { tagSet } = await ec2('DescribeTags', { 'Filter.1.Name': 'resource-id', 'Filter.1.Value.1': id })
+    return Object.fromEntries((tagSet as Record<string, string>[]).map(({ key, value }) => [key!, value!]))
+  }
+
+  async function boundary(): Promise<string> {
+    return JSON.stringify(await aws.callIam('GetRole', { RoleName: deployed('aws_iam_role.role').id }))
+  }
+
+  beforeAll(async () => {
+    mkdirSync(folder)
+    writeFileSync(path.join(folder, 'id.pub'), PUBLIC_KEY)
+    edit({ tags: { Owner: 'ann', Project: 'old' } })
+    aws = await StandInAws.start(tools, folder)
+    await deploy()
+    await aws.serveProvider(path.join(folder, 'out/stacks/demo'))
+  }, TIMEOUT_MS)
+  afterAll(() => aws?.stop())
+
+  test(
+    'a deploy of the unchanged file keeps an association, a boundary, a security group and tags',
+    async () => {
+      const machine = deployed('aws_instance.demo-2')
+      const nodes = deployed('aws_security_group.firewall')
+      const { vpcId } = (await ec2('CreateVpc', { CidrBlock: '10.99.0.0/16' }))['vpc'] as { vpcId: string }
+      const association = `<VPC><VPCRegion>${REGION}</VPCRegion><VPCId>${vpcId}</VPCId></VPC>`
+      const zone = `hostedzone/${deployed('aws_route53_zone').id}`
+      await aws.callRoute53(
+        `${zone}/associatevpc`,
+        `<AssociateVPCWithHostedZoneRequest>${association}</AssociateVPCWithHostedZoneRequest>`,
+      )
+      const role = { RoleName: deployed('aws_iam_role.role').id }
+      await aws.callIam('PutRolePermissionsBoundary', { ...role, PermissionsBoundary: BOUNDARY })
+      const group = { GroupName: 'scanner', GroupDescription: 'scanner', VpcId: nodes.vpc_id }
+      foreignGroup = (await ec2('CreateSecurityGroup', group))['groupId'] as string
+      const nic = machine.primary_network_interface_id
+      const groups = { 'SecurityGroupId.1': nodes.id, 'SecurityGroupId.2': foreignGroup }
+      await ec2('ModifyNetworkInterfaceAttribute', { NetworkInterfaceId: nic, ...groups })
+      const tagged = [
+        machine.id,
+        machine.root_block_device[0]!.volume_id,
+        deployed('aws_ebs_volume').id,
+        nodes.id,
+      ]
+      for (const [index, id] of tagged.entries()) await tag(id, `Cost center ${index}`, 'finance')
+
+      const output = await deploy()
+
+      expect({
+        zone: JSON.stringify(await aws.callRoute53(zone)),
+        role: await boundary(),
+        nic: JSON.stringify(await ec2('DescribeNetworkInterfaces', { 'NetworkInterfaceId.1': nic })),
+        tags: await Promise.all(tagged.map((id) => tagsOf(id))),
+      }).toMatchObject({
+        zone: expect.stringContaining(vpcId),
+        role: expect.stringContaining(BOUNDARY),
+        nic: expect.stringContaining(foreignGroup),
+        tags: tagged.map((_, index) => ({ [`Cost center ${index}`]: 'finance' })),
+      })
+      expect(output).toMatch(/ 0 added, \d+ changed, 0 destroyed/)
+      expect(output).not.toContain('Warning: This deploy')
+    },
+    TIMEOUT_MS,
+  )
+
+  slowTest(
+    'aws.tags still changes and removes its own tags, and what cannot be kept is named first',
+    async () => {
+      const machine = deployed('aws_instance.demo-2').id
+      await tag(deployed('aws_vpc').id, 'Name', 'renamed')
+      edit({ tags: { Owner: 'bob' } })
+      const output = await deploy()
+      expect(await tagsOf(machine)).toEqual({
+        Name: 'demo-2',
+        Cluster: 'demo',
+        ManagedBy: 'brokerkit',
+        Owner: 'bob',
+        'Cost center 0': 'finance',
+      })
+      expect(output).toMatch(/undoes changes[^]*aws_vpc\..*: the tag Name is "renamed"[^]*Modifying/)
+    },
+    TIMEOUT_MS,
+  )
+})
