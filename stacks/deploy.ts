@@ -1,6 +1,6 @@
 /**
  * `npm run deploy` is `cdktf deploy` with a check of the plan. cdktf gets terraform.sh in the place of Terraform, which runs
- * check-plan.ts before each apply. So all flags of cdktf work.
+ * check-plan.ts before each apply. So all flags of cdktf work. With `--plan`, it is `cdktf diff`.
  */
 import path from 'node:path'
 import process from 'node:process'
@@ -15,6 +15,7 @@ const command = new Command('npm run deploy --')
     'Creates or changes the machines on AWS. Refuses to delete or replace what a cluster needs, unless you name it.\n' +
       'Also takes the stacks and flags of cdktf deploy, such as --auto-approve: npx cdktf deploy --help',
   )
+  .option('--plan', 'show what a deploy would change, and whether it would refuse; change nothing')
   .option(
     '--allow-delete <what>',
     'a node such as demo-2, or dns, addresses, network, firewall, role or cluster; separate several by commas',
@@ -37,11 +38,16 @@ const command = new Command('npm run deploy --')
 
 if (process.execve === undefined || process.platform === 'win32')
   command.error('npm run deploy needs Linux or macOS. On Windows, run it in WSL.')
-process.execve!(process.execPath, [process.execPath, CDKTF, 'deploy', ...command.args], {
-  ...process.env,
-  CHECKPOINT_DISABLE: '1',
-  TERRAFORM_BINARY_NAME: path.join(import.meta.dirname, 'terraform.sh'),
-  BROKERKIT_TERRAFORM: terraformProgram(),
-  BROKERKIT_NODE_PROGRAM: process.execPath,
-  [REQUEST_VARIABLE]: JSON.stringify(command.opts<DeployRequest>()),
-})
+const request = command.opts<DeployRequest>()
+process.execve!(
+  process.execPath,
+  [process.execPath, CDKTF, request.plan ? 'diff' : 'deploy', ...command.args],
+  {
+    ...process.env,
+    CHECKPOINT_DISABLE: '1',
+    TERRAFORM_BINARY_NAME: path.join(import.meta.dirname, 'terraform.sh'),
+    BROKERKIT_TERRAFORM: terraformProgram(),
+    BROKERKIT_NODE_PROGRAM: process.execPath,
+    [REQUEST_VARIABLE]: JSON.stringify(request),
+  },
+)

@@ -6,6 +6,7 @@
  * choose the clusters. The AWS provider itself reads the credentials, and AWS_ENDPOINT_URL, with which tests replace AWS by
  * another service.
  */
+import path from 'node:path'
 import process from 'node:process'
 import { Annotations, App } from 'cdktf'
 import { execa } from 'execa'
@@ -17,8 +18,8 @@ import { ProvisionError } from '../provision/operator/provision-error.ts'
 import { useSecrets } from '../provision/secrets/guard.ts'
 import { ClusterStack } from './cluster-stack.ts'
 import { clustersOf } from './clusters.ts'
-import { ensureHostKeys } from './host-keys.ts'
-import { REQUEST_VARIABLE } from './plan-guard.ts'
+import { ensureHostKeys, type HostKeyFiles } from './host-keys.ts'
+import { REQUEST_VARIABLE, type DeployRequest } from './plan-guard.ts'
 import { readSettings, SettingsError, zoneWarnings } from './settings.ts'
 import { assertStateInPlace } from './state-move.ts'
 
@@ -45,12 +46,11 @@ try {
 async function addStack(app: App, file: ClusterFile, canWarn: boolean): Promise<void> {
   const settings = await readSettings(file)
   assertStateInPlace(file)
-  const sealSecrets = await useSecrets(clusterFolder(file), console.error)
-  const hostKeys = await ensureHostKeys(
-    clusterFolder(file),
+  const hostKeys = await hostKeysOf(
+    app,
+    file,
     settings.nodes.map(({ name }) => name),
   )
-  await sealSecrets?.()
   const stack = new ClusterStack(app, settings, {
     hostKeys,
     canWarn,
@@ -61,6 +61,20 @@ async function addStack(app: App, file: ClusterFile, canWarn: boolean): Promise<
   })
   for (const warning of [...wayOutWarnings(file, "Ubuntu's security updates"), ...zoneWarnings(settings)])
     Annotations.of(stack).addWarning(warning)
+}
+
+/** A preview must not add a key to the team's secrets. It gets keys of its own, which change nothing for existing machines. */
+async function hostKeysOf(
+  app: App,
+  file: ClusterFile,
+  nodes: readonly string[],
+): Promise<ReadonlyMap<string, HostKeyFiles>> {
+  const { plan } = JSON.parse(process.env[REQUEST_VARIABLE] ?? '{}') as DeployRequest
+  if (plan) return ensureHostKeys(path.resolve(app.outdir, 'preview', file.name), nodes)
+  const sealSecrets = await useSecrets(clusterFolder(file), console.error)
+  const hostKeys = await ensureHostKeys(clusterFolder(file), nodes)
+  await sealSecrets?.()
+  return hostKeys
 }
 
 /** Undefined if Terraform does not answer. A deploy then reports the reason. */

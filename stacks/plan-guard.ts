@@ -10,6 +10,8 @@ export interface DeployRequest {
   /** The name of a node that gets a new machine. */
   readonly replace?: string
   readonly acceptUnavailable?: boolean
+  /** Only a preview. */
+  readonly plan?: boolean
 }
 
 /** What `terraform show -json` prints. */

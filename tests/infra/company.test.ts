@@ -2,7 +2,7 @@
  * `npm run deploy` in an account in which other teams change things too, with moto in the place of AWS. The tests build on each
  * other.
  */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { stringify } from 'yaml'
 import { describeWith } from '../support/requires.ts'
@@ -145,6 +145,21 @@ await describeWith(standInTools, "in a company's account", (tools) => {
         'Cost center 0': 'finance',
       })
       expect(output).toMatch(/undoes changes[^]*aws_vpc\..*: the tag Name is "renamed"[^]*Modifying/)
+    },
+    TIMEOUT_MS,
+  )
+
+  slowTest(
+    '--plan shows a guarded change with its refusal, and changes nothing',
+    async () => {
+      const state = readFileSync(stateFile, 'utf8')
+      edit({ privateDns: { enabled: false } })
+      const output = await run('--plan').finally(() => edit({ privateDns: { enabled: true } }))
+      expect(output).toMatch(/aws_route53_zone\.\S+ will be destroyed[^]*would refuse[^]*--allow-delete dns/)
+      expect(output).toContain('and with it the associations with vpc-')
+      expect(output).not.toMatch(/- "Cost center|terraform apply/)
+      expect(readFileSync(stateFile, 'utf8')).toBe(state)
+      expect(existsSync(path.join(folder, 'out/stacks/demo/plan'))).toBe(false)
     },
     TIMEOUT_MS,
   )

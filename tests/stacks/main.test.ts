@@ -100,3 +100,15 @@ test(
   },
   TIMEOUT_MS,
 )
+
+test(
+  "a preview adds no host key to the cluster's folder",
+  async () => {
+    expect(await run(ONE, { BROKERKIT_DEPLOY: '{ "plan": true }' })).toMatchObject({
+      exitCode: 0,
+      stacks: ['shop'],
+    })
+    expect(existsSync(path.join(folder, '.brokerkit'))).toBe(false)
+  },
+  TIMEOUT_MS,
+)
