@@ -39,6 +39,11 @@ const command = new Command('npm run deploy --')
 if (process.execve === undefined || process.platform === 'win32')
   command.error('npm run deploy needs Linux or macOS. On Windows, run it in WSL.')
 const request = command.opts<DeployRequest>()
+if (!request.plan && !process.stdin.isTTY && !isApproved(command.args, process.env))
+  command.error(
+    'npm run deploy has no terminal in which to ask for approval. Nothing was changed.\n' +
+      'To see the changes, repeat the command with --plan. To make them without a question, repeat it with --auto-approve.',
+  )
 process.execve!(
   process.execPath,
   [process.execPath, CDKTF, request.plan ? 'diff' : 'deploy', ...command.args],
@@ -51,3 +56,10 @@ process.execve!(
     [REQUEST_VARIABLE]: JSON.stringify(request),
   },
 )
+
+/** cdktf and Terraform also take the flag from variables. */
+function isApproved(flags: readonly string[], variables: NodeJS.ProcessEnv): boolean {
+  const { CDKTF_AUTO_APPROVE: ofCdktf = 'false', TF_CLI_ARGS: ofAll, TF_CLI_ARGS_apply: ofApply } = variables
+  const words = [...flags, ofAll, ofApply].join(' ')
+  return ofCdktf !== 'false' || /(?<![\w-])--?auto-?approve(?![= ]false)/i.test(words)
+}

@@ -269,3 +269,22 @@ describe('what others have attached', () => {
     expect(warningsOf(zone('delete', 'vpc-own'), zone('no-op', 'vpc-own', 'vpc-shop'))).toEqual([])
   })
 })
+
+describe('without a terminal', () => {
+  /** cdktf answers --version before it does anything else. */
+  const deploy = (flags: string[], env = {}) =>
+    execa(process.execPath, [path.resolve('stacks/deploy.ts'), ...flags, '--version'], { reject: false, env })
+
+  test('a deploy is refused at once, and the flags that the message names are not', async () => {
+    const { exitCode, stderr } = await deploy([])
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining('no terminal')])
+    const flags = stderr.match(/--[a-z-]+/g)!
+    expect(flags).toEqual(['--plan', '--auto-approve'])
+    for (const flag of flags) expect(await deploy([flag])).toMatchObject({ exitCode: 0 })
+  }, 120_000)
+
+  test('--auto-approve=false is refused, and the variable of cdktf is not', async () => {
+    expect(await deploy(['--auto-approve=false'])).toMatchObject({ exitCode: 1 })
+    expect(await deploy([], { CDKTF_AUTO_APPROVE: 'true' })).toMatchObject({ exitCode: 0 })
+  }, 120_000)
+})
