@@ -18,7 +18,7 @@ const command = new Command('npm run deploy --')
   .option('--plan', 'show what a deploy would change, and whether it would refuse; change nothing')
   .option(
     '--allow-delete <what>',
-    'a node such as demo-2, or dns, addresses, network, firewall, role or cluster; separate several by commas',
+    'a node such as demo-2, or dns, clients, addresses, network, firewall, role or cluster; separate several by commas',
     (list, earlier?: string[]) => [...(earlier ?? []), ...list.split(',')],
   )
   .option(

@@ -1,4 +1,5 @@
 /** The rule that protects a running cluster: a plan deletes or replaces what the cluster needs only if the operator names it. */
+import { isCovered } from '../provision/cluster-file/cidr.ts'
 import { ProvisionError } from '../provision/operator/provision-error.ts'
 
 /** deploy.ts passes the request to the programs that cdktf starts. */
@@ -42,6 +43,8 @@ export interface Attributes {
   readonly root_block_device?: readonly { readonly volume_size?: number; readonly tags?: Tags }[]
   readonly instance_type?: string
   readonly instance_state?: string
+  readonly from_port?: number
+  readonly cidr_ipv4?: string | null
   readonly referenced_security_group_id?: string | null
   readonly vpc_security_group_ids?: readonly string[]
   readonly vpc_id?: string
@@ -52,6 +55,7 @@ export interface Attributes {
 }
 
 const SHOWN_RESOURCES = 6
+const CLIENT_PORT = 9092
 const VOLUME_KEYS: Readonly<Record<string, string>> = {
   aws_ebs_volume: 'dataVolume',
   aws_instance: 'rootVolume',
@@ -76,6 +80,9 @@ const PARTS: Readonly<Record<string, readonly string[]>> = {
   firewall: [
     'The nodes could no longer reach one another on these ports. First stop what uses them:',
     'npm run provision (for a removed service), or npm run provision -- set-brokers N (for fewer brokers).',
+  ],
+  clients: [
+    'Clients there could no longer connect to any port of the cluster. If they still need it, put them back into aws.clientsFrom.',
   ],
   role: [
     'The nodes would lose their permissions for the bucket and the KMS keys. First copy the policies of their present',
@@ -106,9 +113,10 @@ export function refuseDeletions({ resource_changes: changes = [] }: Plan, reques
   const deleted = changes.filter(({ change }) => change.actions.includes('delete'))
   const leaving = new Set(deleted.filter(({ type }) => type === 'aws_ebs_volume').map(nodeOf))
   const harmful = deleted.filter((one) => one.type !== 'aws_instance' || nodeOf(one) !== request.replace)
-  const byPart = [...Map.groupBy(harmful, (one) => partOf(one, leaving) ?? '')].filter(
-    ([part]) => part !== '',
-  )
+  const cutOff = cutOffClients(changes)
+  const byPart = [
+    ...Map.groupBy(harmful, (one) => (cutOff.includes(one) ? 'clients' : (partOf(one, leaving) ?? ''))),
+  ].filter(([part]) => part !== '')
   const refused = byPart.filter(([part]) => !request.allowDelete?.includes(part))
   if (refused.length === 0) return
   // The rules go with their network, and a command to paste would cut off the machines.
@@ -206,6 +214,20 @@ function refuseSecondOutage(changes: readonly ResourceChange[], request: DeployR
   )
 }
 
+/**
+ * The rules for clients whom no remaining rule admits. The first port stands for all, because the others also go with a listener
+ * or a broker. SSH needs no such check: the addresses of operators change, and the cluster runs on.
+ */
+function cutOffClients(changes: readonly ResourceChange[]): ResourceChange[] {
+  const rules = changes.filter(({ address, change }) => isForClients(address, change.before ?? change.after))
+  const ranges = rules.flatMap(({ change }) => change.after?.cidr_ipv4 ?? [])
+  return rules.filter(({ change: { before, after } }) => !after && !isCovered(before!.cidr_ipv4!, ranges))
+}
+
+function isForClients(address: string, rule: Attributes | null | undefined): boolean {
+  return address.includes('.firewall_clients-') && rule?.from_port === CLIENT_PORT
+}
+
 /** `addresses` are those of Terraform's state. Throws ProvisionError if the node has no machine. */
 export function instanceAddress(node: string, addresses: readonly string[]): string {
   const instances = addresses.filter((address) => address.startsWith('aws_instance.'))
@@ -236,6 +258,7 @@ function idOf(node: string): string {
 
 function resourceLines(resources: readonly ResourceChange[]): string[] {
   const lines = resources.map(({ address, change: { actions, before } }) => {
+    if (isForClients(address, before)) return `- close port ${CLIENT_PORT} to ${before!.cidr_ipv4}`
     const label = before?.name ?? before?.description
     return `- ${actions.includes('create') ? 'replace' : 'delete'} ${address}${label ? ` (${label})` : ''}`
   })

@@ -32,10 +32,21 @@ export function hostOf(range: string, index: number): string {
   return addressOf(baseOf(range) + index)
 }
 
+/** Whether each address of the range is in one of the others. */
+export function isCovered(range: string, others: readonly string[]): boolean {
+  let next = baseOf(range)
+  for (const other of others.toSorted((a, b) => baseOf(a) - baseOf(b)))
+    if (baseOf(other) <= next) next = Math.max(next, baseOf(other) + sizeOf(other))
+  return next >= baseOf(range) + sizeOf(range)
+}
+
+function sizeOf(range: string): number {
+  return 2 ** (32 - Number(range.split('/')[1]))
+}
+
 function baseOf(range: string): number {
-  const [address, prefix] = range.split('/')
-  const size = 2 ** (32 - Number(prefix))
-  return Math.floor(numberOf(address!) / size) * size
+  const size = sizeOf(range)
+  return Math.floor(numberOf(range.split('/')[0]!) / size) * size
 }
 
 function numberOf(address: string): number {

@@ -33,6 +33,8 @@ function deployed(address: string): Resource {
   return resources.find(({ type, name }) => `${type}.${name}`.startsWith(address))!.instances[0]!.attributes
 }
 
+const adviceIn = (refusal: string): string => /repeat the deploy with: ([\w ,-]+)/.exec(refusal)![1]!
+
 let section: object = {
   region: REGION,
   sshFrom: ['203.0.113.0/24'],
@@ -68,6 +70,16 @@ await describeWith(standInTools, "in a company's account", (tools) => {
   async function tagsOf(id: string): Promise<Record<string, string>> {
     const { tagSet } = await ec2('DescribeTags', { 'Filter.1.Name': 'resource-id', 'Filter.1.Value.1': id })
     return Object.fromEntries((tagSet as Record<string, string>[]).map(({ key, value }) => [key!, value!]))
+  }
+
+  /** The ports that are open to a range or a security group. */
+  async function admitted(source: string): Promise<number[]> {
+    return (await aws.ec2(REGION, 'DescribeSecurityGroupRules', 'securityGroupRuleSet'))
+      .filter(({ cidrIpv4, referencedGroupInfo }) =>
+        JSON.stringify([cidrIpv4, referencedGroupInfo]).includes(source),
+      )
+      .map(({ fromPort }) => Number(fromPort))
+      .toSorted((a, b) => a - b)
   }
 
   async function boundary(): Promise<string> {
@@ -160,6 +172,19 @@ await describeWith(standInTools, "in a company's account", (tools) => {
       expect(output).not.toMatch(/- "Cost center|terraform apply/)
       expect(readFileSync(stateFile, 'utf8')).toBe(state)
       expect(existsSync(path.join(folder, 'out/stacks/demo/plan'))).toBe(false)
+    },
+    TIMEOUT_MS,
+  )
+
+  slowTest(
+    'an outdated file does not cut off clients, and the flag in the refusal does',
+    async () => {
+      edit({ clientsFrom: ['10.20.0.0/16'] })
+      const refusal = await deploy().catch((error: Error) => error.message)
+      expect(refusal).toContain('close port 9092 to 10.99.0.0/16')
+      expect(await admitted('10.99.0.0/16')).toEqual([9092, 10092])
+      await deploy(adviceIn(refusal))
+      expect(await admitted('10.99.0.0/16')).toEqual([])
     },
     TIMEOUT_MS,
   )

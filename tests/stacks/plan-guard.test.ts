@@ -151,8 +151,8 @@ describe('a new instance type for demo-1', () => {
   })
 })
 
-test('ranges of clients, alarms, snapshots and records may go', () => {
-  expect(deleting(/firewall_(ssh|clients)|alarm|dlm|terraform_data|key_pair/)).not.toThrow()
+test('ranges of SSH, alarms, snapshots and records may go', () => {
+  expect(deleting(/firewall_ssh|alarm|dlm|terraform_data|key_pair/)).not.toThrow()
 })
 
 test('--replace allows a new machine for that node, but not the loss of its volume', () => {
@@ -287,4 +287,62 @@ describe('without a terminal', () => {
     expect(await deploy(['--auto-approve=false'])).toMatchObject({ exitCode: 1 })
     expect(await deploy([], { CDKTF_AUTO_APPROVE: 'true' })).toMatchObject({ exitCode: 0 })
   }, 120_000)
+})
+
+/** Expects a refusal, and that the flag at its end lets the plan pass. Returns the refusal. */
+function refusalOf(changes: readonly ResourceChange[], request: DeployRequest = {}): string {
+  const plan = { resource_changes: changes }
+  try {
+    refuseDeletions(plan, request)
+  } catch (error) {
+    const { message } = error as Error
+    const [, flag, parts] = /repeat the deploy with: (\S+) ?(.*)$/.exec(message)!
+    const more =
+      flag === '--accept-unavailable' ? { acceptUnavailable: true } : { allowDelete: parts!.split(',') }
+    refuseDeletions(plan, { ...request, ...more })
+    return message
+  }
+  return 'passes'
+}
+
+describe('a change of who may connect', () => {
+  async function rulesOf(clients: string, rest: string): Promise<Map<string, object>> {
+    const { text } = await synthesize(awsClusterFile(`clientsFrom: [${clients}]`, rest), folder)
+    const type = 'aws_vpc_security_group_ingress_rule'
+    const rules = (JSON.parse(text) as { resource: typeof resource }).resource[type]!
+    return new Map(Object.entries(rules).map(([name, rule]) => [`${type}.${name}`, rule]))
+  }
+
+  async function verdict(from: string, to: string, restBefore = 'schemas: true', restAfter = restBefore) {
+    const [before, after] = [await rulesOf(from, restBefore), await rulesOf(to, restAfter)]
+    const changes = [...new Set([...before.keys(), ...after.keys()])].map((address) => {
+      const action = after.has(address) ? (before.has(address) ? 'no-op' : 'create') : 'delete'
+      return changeOf(address, action, before.get(address) ?? null, after.get(address) ?? null)
+    })
+    return refusalOf(changes)
+  }
+
+  test.each([
+    ['10.20.0.0/16, 10.99.0.0/16', '10.20.0.0/16', '10.99.0.0/16'],
+    ['10.99.0.0/16', '', '10.99.0.0/16'],
+    ['10.99.0.0/16', '10.99.0.0/17, 10.99.192.0/18', '10.99.0.0/16'],
+  ])('from [%s] to [%s] needs --allow-delete clients', async (from, to, lost) => {
+    const refusal = await verdict(from, to)
+    expect(refusal.match(/(?<=- close port 9092 to ).*/g)).toEqual([lost])
+    expect(refusal).toMatch(/aws\.clientsFrom[^]*--allow-delete clients$/)
+  })
+
+  test.each([
+    ['10.99.0.0/16', '10.0.0.0/8'],
+    ['10.99.0.0/16', '10.99.128.0/17, 10.99.0.0/17'],
+    ['10.0.0.0/8, 10.99.0.0/16', '10.0.0.0/8'],
+  ])('from [%s] to [%s] passes, because the range is still covered', async (from, to) => {
+    expect(await verdict(from, to)).toBe('passes')
+  })
+
+  test('fewer brokers and listeners still need only --allow-delete firewall', async () => {
+    const before = 'broker: { processes: 2 }\nlisteners: { OTHER: { port: 9094 } }'
+    const refusal = await verdict('10.20.0.0/16', '10.20.0.0/16', before, 'broker: { processes: 1 }')
+    expect(refusal).toMatch(/--allow-delete firewall$/)
+  })
 })
