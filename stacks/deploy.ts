@@ -31,7 +31,10 @@ const command = new Command('npm run deploy --')
       )
     },
   )
-  .option('--accept-unavailable', 'stop a machine for a new instance type although another one is down')
+  .option(
+    '--accept-unavailable',
+    'replace a machine, or stop it for a new instance type, although another one is down',
+  )
   .allowUnknownOption()
   .allowExcessArguments()
   .parse()

@@ -3,7 +3,7 @@
  * Terraform cannot keep (docs/design/aws.md).
  */
 import { isDeepStrictEqual } from 'node:util'
-import { nodeOf, type Attributes, type Plan, type ResourceChange } from './plan-guard.ts'
+import { nodeOf, regionOf, type Attributes, type Plan, type ResourceChange } from './plan-guard.ts'
 
 /** Terraform's variable with the names of tags that the provider ignores. */
 export const FOREIGN_TAGS = 'foreign_tags'
@@ -111,7 +111,7 @@ function ofMachine(machine: ResourceChange, groupId: string, kept: readonly stri
     if (groups.includes(groupId)) return []
     return [
       `Somebody has taken the cluster's security group from ${nodeOf(machine)}, and a deploy does not put it back. To do that: ` +
-        `aws ec2 modify-instance-attribute --region ${before!.arn?.split(':')[3]} --instance-id ${before!.id} --groups ${[groupId, ...groups].join(' ')}`,
+        `aws ec2 modify-instance-attribute --region ${regionOf(before!)} --instance-id ${before!.id} --groups ${[groupId, ...groups].join(' ')}`,
     ]
   }
   const lost = [

@@ -195,23 +195,49 @@ function refuseSmallerVolumes(changes: readonly ResourceChange[]): void {
   }
 }
 
-/** one-at-a-time.ts lets one machine stop for a new type, even if another one is down. */
+/** one-at-a-time.ts lets one machine stop for a new type, even if another one is down. It does not see replacements. */
 function refuseSecondOutage(changes: readonly ResourceChange[], request: DeployRequest): void {
-  const { down = [], up = [] } = Object.groupBy(machinesIn(changes), ({ change: { actions, before } }) =>
-    actions.includes('create') || (before?.instance_state ?? 'running') !== 'running' ? 'down' : 'up',
+  const staying = machinesIn(changes).filter(({ change }) => change.actions.join() !== 'delete')
+  const isNew = ({ change }: ResourceChange): boolean => change.actions.includes('create')
+  const isRunning = ({ change: { before } }: ResourceChange): boolean =>
+    before !== null && (before.instance_state ?? 'running') === 'running'
+  const running = staying.filter(isRunning)
+  const resized = running.find(
+    (one) =>
+      !isNew(one) && one.change.after && one.change.before?.instance_type !== one.change.after.instance_type,
   )
-  const resized = up.find(
-    ({ change: { before, after } }) => after && before?.instance_type !== after.instance_type,
-  )
-  if (down.length === 0 || resized === undefined || request.acceptUnavailable) return
+  // A replacement that nobody has asked for has a refusal of its own.
+  const named = [request.replace, ...(request.allowDelete ?? [])]
+  const stopping = resized ?? running.find((one) => isNew(one) && named.includes(nodeOf(one)))
+  const down = staying.filter((one) => one !== stopping && (isNew(one) || !isRunning(one)))
+  if (stopping === undefined || down.length === 0 || request.acceptUnavailable) return
+  const deed = resized
+    ? `stop ${nodeOf(stopping)} for a new instance type`
+    : `replace the machine of ${nodeOf(stopping)}`
   throw new ProvisionError(
     [
-      `This deploy would stop ${nodeOf(resized)} for a new instance type, while ${down.map(nodeOf).join(', ')} is down or gets a new machine. Nothing was changed.`,
+      `This deploy would ${deed}, while ${down.map(nodeOf).join(', ')} is down or gets a new machine. Nothing was changed.`,
       'Two missing nodes of three stop all writes. Make one change at a time (docs/runbooks/aws.md):',
-      `If all running machines are ${resized.change.before?.instance_type}, set aws.instanceType to that until all nodes serve again.`,
+      ...(resized
+        ? [
+            `If all running machines are ${resized.change.before?.instance_type}, set aws.instanceType to that until all nodes serve again.`,
+          ]
+        : [...down.map(howToBringBack), 'Then wait until all is well: npm run provision -- status']),
       'To accept an outage of a few minutes, repeat the deploy with: --accept-unavailable',
     ].join('\n'),
   )
+}
+
+function howToBringBack(machine: ResourceChange): string {
+  const { actions, before } = machine.change
+  const node = nodeOf(machine)
+  return actions.includes('create')
+    ? `First give only ${node} its new machine, with a deploy without --replace. After it: npm run provision -- replace-node --node ${idOf(node)}`
+    : `First start ${node}: aws ec2 start-instances --region ${regionOf(before!)} --instance-ids ${before!.id}`
+}
+
+export function regionOf({ arn }: Attributes): string | undefined {
+  return arn?.split(':')[3]
 }
 
 /**

@@ -35,6 +35,8 @@ function deployed(address: string): Resource {
 
 const adviceIn = (refusal: string): string => /repeat the deploy with: ([\w ,-]+)/.exec(refusal)![1]!
 
+/** moto never frees a fixed address. The id 302 is too high to get one, so its machine can be replaced. */
+const ids = [1, 302, 3]
 let section: object = {
   region: REGION,
   sshFrom: ['203.0.113.0/24'],
@@ -47,7 +49,7 @@ let section: object = {
 /** Changes keys of the section aws. */
 function edit(keys: object): void {
   section = { ...section, ...keys }
-  const nodes = [{ id: 1 }, { id: 2 }, { id: 3 }]
+  const nodes = ids.map((id) => ({ id }))
   const file = { name: 'demo', nodes, ssh: { identityFile: 'id' }, broker: { processes: 2 }, aws: section }
   writeFileSync(path.join(folder, 'cluster.yaml'), stringify(file))
 }
@@ -99,7 +101,7 @@ await describeWith(standInTools, "in a company's account", (tools) => {
   test(
     'a deploy of the unchanged file keeps an association, a boundary, a security group and tags',
     async () => {
-      const machine = deployed('aws_instance.demo-2')
+      const machine = deployed('aws_instance.demo-302')
       const nodes = deployed('aws_security_group.firewall')
       const { vpcId } = (await ec2('CreateVpc', { CidrBlock: '10.99.0.0/16' }))['vpc'] as { vpcId: string }
       const association = `<VPC><VPCRegion>${REGION}</VPCRegion><VPCId>${vpcId}</VPCId></VPC>`
@@ -145,12 +147,12 @@ await describeWith(standInTools, "in a company's account", (tools) => {
   slowTest(
     'aws.tags still changes and removes its own tags, and what cannot be kept is named first',
     async () => {
-      const machine = deployed('aws_instance.demo-2').id
+      const machine = deployed('aws_instance.demo-302').id
       await tag(deployed('aws_vpc').id, 'Name', 'renamed')
       edit({ tags: { Owner: 'bob' } })
       const output = await deploy()
       expect(await tagsOf(machine)).toEqual({
-        Name: 'demo-2',
+        Name: 'demo-302',
         Cluster: 'demo',
         ManagedBy: 'brokerkit',
         Owner: 'bob',
@@ -185,6 +187,23 @@ await describeWith(standInTools, "in a company's account", (tools) => {
       expect(await admitted('10.99.0.0/16')).toEqual([9092, 10092])
       await deploy(adviceIn(refusal))
       expect(await admitted('10.99.0.0/16')).toEqual([])
+    },
+    TIMEOUT_MS,
+  )
+
+  slowTest(
+    '--replace is refused while another machine is stopped, and passes after the command in the refusal',
+    async () => {
+      const before = deployed('aws_instance.demo-302').id
+      await ec2('StopInstances', { 'InstanceId.1': deployed('aws_instance.demo-3_').id })
+      const refusal = await deploy('--replace demo-302').catch((error: Error) => error.message)
+      const [, region, id] = /aws ec2 start-instances --region (\S+) --instance-ids ([\w-]+)/.exec(refusal)!
+      await aws.callEc2(region!, 'StartInstances', { 'InstanceId.1': id! })
+      const output = await deploy('--replace demo-302')
+      expect(output).toContain(
+        `the security group ${foreignGroup}, the tag Cost center 0, the tag Cost center 1.`,
+      )
+      expect(deployed('aws_instance.demo-302').id).not.toBe(before)
     },
     TIMEOUT_MS,
   )

@@ -346,3 +346,44 @@ describe('a change of who may connect', () => {
     expect(refusal).toMatch(/--allow-delete firewall$/)
   })
 })
+
+describe('a new machine for demo-2', () => {
+  const machine = (id: number, actions: string, instance_state = 'running') =>
+    changeOf(`aws_instance.demo-${id}_instance`, actions, {
+      id: `i-${id}`,
+      arn: `arn:aws:ec2:eu-west-1:1:instance/i-${id}`,
+      instance_state,
+    })
+  const replaced = machine(2, 'delete create')
+  const REPLACE = { replace: 'demo-2' }
+
+  test('is refused while demo-3 is stopped, with the command that starts it', () => {
+    expect(refusalOf([replaced, machine(3, 'no-op', 'stopped')], REPLACE)).toMatch(
+      /replace the machine of demo-2, while demo-3 is down[^]*aws ec2 start-instances --region eu-west-1 --instance-ids i-3\n/,
+    )
+    expect(refusalOf([replaced, machine(3, 'no-op')], REPLACE)).toBe('passes')
+  })
+
+  test('is refused while demo-3 is terminated, until a deploy without --replace has made it', () => {
+    const third = [
+      changeOf('aws_instance.demo-3_instance', 'create', null, {}),
+      changeOf('aws_ebs_volume.demo-3_data', 'no-op', {}),
+    ]
+    expect(refusalOf([replaced, ...third], REPLACE)).toContain('without --replace')
+    expect(refusalOf([machine(2, 'no-op'), ...third])).toBe('passes')
+  })
+
+  test('is refused together with another one that --allow-delete names', () => {
+    expect(
+      refusalOf([machine(1, 'delete create'), replaced], { allowDelete: ['demo-1', 'demo-2'] }),
+    ).toContain('replace the machine of demo-1, while demo-2 is down or gets a new machine')
+  })
+
+  test('goes on if it is stopped itself, or if the stopped node leaves the cluster', () => {
+    expect(refusalOf([machine(2, 'delete create', 'stopped'), machine(3, 'no-op', 'stopped')], REPLACE)).toBe(
+      'passes',
+    )
+    const request = { ...REPLACE, allowDelete: ['demo-4'] }
+    expect(refusalOf([replaced, machine(4, 'delete', 'stopped')], request)).toBe('passes')
+  })
+})
