@@ -6,7 +6,7 @@ import { Fn } from 'cdktf'
 import { Construct } from 'constructs'
 import { IamInstanceProfile } from '@cdktf/provider-aws/lib/iam-instance-profile/index.js'
 import { IamRolePolicy } from '@cdktf/provider-aws/lib/iam-role-policy/index.js'
-import { IamRole } from '@cdktf/provider-aws/lib/iam-role/index.js'
+import { IamRole, type IamRoleConfig } from '@cdktf/provider-aws/lib/iam-role/index.js'
 import type { StackSettings } from './settings.ts'
 
 /** From AWS's page "Add Session Manager permissions to an existing IAM role", without the permissions that write logs to S3. */
@@ -18,15 +18,13 @@ const SESSION_ACTIONS = [
   'ssmmessages:OpenDataChannel',
 ]
 
-/** Others may give a role a permissions boundary. */
-export const KEEP_BOUNDARY = { lifecycle: { ignoreChanges: ['permissions_boundary'] } }
-
 export class NodeRole extends Construct {
   readonly roleId: string
   readonly profileName: string
 
-  constructor(scope: Construct, { cluster, sessionManager }: StackSettings) {
+  constructor(scope: Construct, settings: StackSettings) {
     super(scope, 'role')
+    const { cluster, sessionManager } = settings
     // Names in IAM belong to the account, not to the region. So a cluster with the same name in another region may use them
     // already.
     const namePrefix = `${cluster}-nodes-`
@@ -36,7 +34,7 @@ export class NodeRole extends Construct {
       assumeRolePolicy: policy([
         { Effect: 'Allow', Principal: { Service: 'ec2.amazonaws.com' }, Action: 'sts:AssumeRole' },
       ]),
-      ...KEEP_BOUNDARY,
+      ...boundaryOf(settings),
     })
     if (sessionManager) {
       new IamRolePolicy(this, 'sessions', {
@@ -48,6 +46,13 @@ export class NodeRole extends Construct {
     this.roleId = role.id
     this.profileName = new IamInstanceProfile(this, 'profile', { namePrefix, role: role.name }).name
   }
+}
+
+/** Without the key, a role keeps the boundary that others, or an earlier cluster.yaml, have given it. */
+export function boundaryOf({ permissionsBoundary }: StackSettings): Partial<IamRoleConfig> {
+  return permissionsBoundary === undefined
+    ? { lifecycle: { ignoreChanges: ['permissions_boundary'] } }
+    : { permissionsBoundary }
 }
 
 /** Makes a policy document from these statements. */

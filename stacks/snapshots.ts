@@ -9,7 +9,7 @@ import { DlmLifecyclePolicy } from '@cdktf/provider-aws/lib/dlm-lifecycle-policy
 import { IamRolePolicy } from '@cdktf/provider-aws/lib/iam-role-policy/index.js'
 import { IamRole } from '@cdktf/provider-aws/lib/iam-role/index.js'
 import { SNAPSHOT_TAG } from './data-volume.ts'
-import { KEEP_BOUNDARY, policy } from './node-role.ts'
+import { boundaryOf, policy } from './node-role.ts'
 import type { StackSettings } from './settings.ts'
 
 export class Snapshots extends Construct {
@@ -22,7 +22,7 @@ export class Snapshots extends Construct {
       namePrefix: `${cluster}-snaps-`,
       description: `Daily snapshots of the cluster ${cluster}`,
       assumeRolePolicy: policy([trust(`arn:${partition}:dlm:${region}:${accountId}:policy/*`, accountId)]),
-      ...KEEP_BOUNDARY,
+      ...boundaryOf(settings),
     })
     new IamRolePolicy(this, 'permissions', {
       name: 'snapshots',

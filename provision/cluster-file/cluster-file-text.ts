@@ -141,6 +141,8 @@ function onAws({ region, sshFrom }: Extract<Machines, { kind: 'aws' }>, beginnin
   # imageId: ami-0123456789abcdef0
   # keyName: mine
   # instanceProfile: mine
+  # Rules of a company's account (docs/company-accounts.md):
+  # permissionsBoundary: arn:aws:iam::123456789012:policy/boundary
   # Terraform's state, for all who work on the cluster; default: in .brokerkit/ beside this file.
   # state: { bucket: our-terraform-states }
 `.replace('demo-1.demo.internal', `${beginning.name}-1.${beginning.name}.internal`),

@@ -134,6 +134,8 @@ export interface AwsSettings {
   readonly kmsKeys?: readonly string[]
   /** An existing instance profile. By default, the stack makes one. */
   readonly instanceProfile?: string
+  /** The ARN of a policy, for each role that the stack makes. By default, a role keeps the boundary that it has. */
+  readonly permissionsBoundary?: string
   /** By default, Terraform's state is a file beside cluster.yaml. */
   readonly state?: RemoteState
   readonly tags: Readonly<Record<string, string>>

@@ -192,6 +192,19 @@ await describeWith(standInTools, "in a company's account", (tools) => {
   )
 
   slowTest(
+    "the keys for an account's rules apply to a running cluster, and replace nothing",
+    async () => {
+      edit({
+        permissionsBoundary: `${BOUNDARY}-of-ours`,
+      })
+      const output = await deploy()
+      expect(output).not.toMatch(/must be replaced|will be replaced/)
+      expect(await boundary()).toContain(`${BOUNDARY}-of-ours`)
+    },
+    TIMEOUT_MS,
+  )
+
+  slowTest(
     '--replace is refused while another machine is stopped, and passes after the command in the refusal',
     async () => {
       const before = deployed('aws_instance.demo-302').id

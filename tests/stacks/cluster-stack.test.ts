@@ -288,3 +288,12 @@ test('Terraform leaves alone what others attach to roles, machines, endpoints an
     replace_triggered_by: [expect.stringMatching(/^terraform_data\.names_vpc_/)],
   })
 })
+
+test('permissionsBoundary limits both roles', async () => {
+  const boundary = 'arn:aws:iam::123456789012:policy/teams/boundary'
+  const { resources } = await synthesize(clusterFile(`permissionsBoundary: '${boundary}'`))
+  expect(resources('aws_iam_role').map((role) => [role['permissions_boundary'], role.lifecycle])).toEqual([
+    [boundary, undefined],
+    [boundary, undefined],
+  ])
+})

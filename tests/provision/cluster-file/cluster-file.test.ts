@@ -268,6 +268,10 @@ describe('machines on AWS', () => {
     [aws('clientsFrom: [10.0.0.1]'), /clientsFrom\[0\]: "10\.0\.0\.1" is not .* write 10\.0\.0\.1\/32/],
     [aws('clientsFrom: [10.0.0.1/8]'), /host bits set; the range is 10\.0\.0\.0\/8/],
     [aws('clientsFrom: [10.0.0.0/40]'), /prefix length must be 0 to 32/],
+    [
+      aws('permissionsBoundary: boundary'),
+      /aws\.permissionsBoundary: "boundary" is not valid .*example arn:aws:iam::/,
+    ],
     [aws('vpcCidr: 10.0.0.0/8'), /vpcCidr: 10\.0\.0\.0\/8 is not between \/16 and \/24/],
     [aws('dataVolume: { iops: 6000, sizeGiB: 10 }'), /dataVolume\.iops: 6000 is too much for 10 GiB/],
     [aws('dataVolume: { throughputMiBps: 1000 }'), /throughputMiBps: 1000 needs at least 4000 iops/],

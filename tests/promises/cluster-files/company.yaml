@@ -1,0 +1,7 @@
+# Machines in a company's AWS account.
+name: shop
+nodes: [{ id: 1 }, { id: 2 }, { id: 3 }]
+aws:
+  region: eu-central-1
+  sshFrom: [203.0.113.0/24]
+  permissionsBoundary: arn:aws:iam::123456789012:policy/boundary
