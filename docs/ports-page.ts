@@ -23,7 +23,7 @@ export function portsPage(): string {
     })
   return `# Ports
 
-On AWS, \`npm run deploy\` opens these TCP ports, to the ranges in \`aws.sshFrom\` and \`aws.clientsFrom\`. On your own machines, brokerkit
+On AWS, \`npm run deploy\` opens these TCP ports, to those in \`aws.sshFrom\` and \`aws.clientsFrom\`. On your own machines, brokerkit
 changes no firewall, so open them yourself. \`doctor\` reports blocked broker and quorum ports.
 
 | port | purpose | open it to | configured by |

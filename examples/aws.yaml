@@ -18,7 +18,7 @@ ssh:
 aws:
   region: eu-central-1
   sshFrom: [203.0.113.0/24] # who may reach port 22: your own range
-  clientsFrom: [10.20.0.0/16] # who may reach the brokers: the VPC itself, and networks routed to it
+  clientsFrom: [10.20.0.0/16] # who may reach the brokers: the VPC itself, networks routed to it, and security groups
 
   # All that follows is optional; the values are the defaults.
   instanceType: c7i.2xlarge # 8 vCPUs, 16 GiB; c8g.2xlarge is the same with arm64

@@ -9,6 +9,7 @@ import { SecurityGroup } from '@cdktf/provider-aws/lib/security-group/index.js'
 import { VpcSecurityGroupEgressRule } from '@cdktf/provider-aws/lib/vpc-security-group-egress-rule/index.js'
 import { VpcSecurityGroupIngressRule } from '@cdktf/provider-aws/lib/vpc-security-group-ingress-rule/index.js'
 import { BROKER_STEP } from '../broker/config/node-brokers.ts'
+import { isSecurityGroup } from '../provision/cluster-file/cidr.ts'
 import { BROKERS_PORT } from '../provision/commands/host-layout.ts'
 import type { BrokersPerNode } from './brokers-per-node.ts'
 import type { StackSettings } from './settings.ts'
@@ -66,7 +67,7 @@ export class Firewall extends Construct {
     )
   }
 
-  /** Makes one rule for each range, and names it after the range. So a change of one range does not touch the others. */
+  /** Makes one rule for each range or security group, and names it after that. So a change of one does not touch the others. */
   private admit(service: string, port: number, ranges: readonly string[], count?: number): void {
     for (const range of new Set(ranges)) {
       new VpcSecurityGroupIngressRule(this, `${service}-${range.replace('/', '-')}`, {
@@ -75,7 +76,7 @@ export class Firewall extends Construct {
         ipProtocol: 'tcp',
         fromPort: port,
         toPort: port,
-        cidrIpv4: range,
+        ...(isSecurityGroup(range) ? { referencedSecurityGroupId: range } : { cidrIpv4: range }),
         ...(count !== undefined && { count }),
       })
     }

@@ -247,7 +247,9 @@ export function regionOf({ arn }: Attributes): string | undefined {
 function cutOffClients(changes: readonly ResourceChange[]): ResourceChange[] {
   const rules = changes.filter(({ address, change }) => isForClients(address, change.before ?? change.after))
   const ranges = rules.flatMap(({ change }) => change.after?.cidr_ipv4 ?? [])
-  return rules.filter(({ change: { before, after } }) => !after && !isCovered(before!.cidr_ipv4!, ranges))
+  return rules.filter(
+    ({ change: { before, after } }) => !after && !(before?.cidr_ipv4 && isCovered(before.cidr_ipv4, ranges)),
+  )
 }
 
 function isForClients(address: string, rule: Attributes | null | undefined): boolean {
@@ -267,7 +269,9 @@ function partOf(resource: ResourceChange, leaving: ReadonlySet<string>): string 
   const { type, change } = resource
   const node = nodeOf(resource)
   if (type === 'aws_instance' || type === 'aws_ebs_volume') return node
-  if (change.before?.referenced_security_group_id && node === 'firewall') return 'firewall'
+  // A rule for a security group of clients has that group in its name.
+  if (change.before?.referenced_security_group_id && node === 'firewall')
+    return resource.address.includes('-sg-') ? undefined : 'firewall'
   // The endpoint of KMS has a security group of its own.
   if (type === 'aws_security_group' && node !== 'firewall') return undefined
   return type in PART_OF_TYPE && leaving.has(node) ? node : PART_OF_TYPE[type]
@@ -284,7 +288,8 @@ function idOf(node: string): string {
 
 function resourceLines(resources: readonly ResourceChange[]): string[] {
   const lines = resources.map(({ address, change: { actions, before } }) => {
-    if (isForClients(address, before)) return `- close port ${CLIENT_PORT} to ${before!.cidr_ipv4}`
+    if (isForClients(address, before))
+      return `- close port ${CLIENT_PORT} to ${before!.cidr_ipv4 ?? before!.referenced_security_group_id}`
     const label = before?.name ?? before?.description
     return `- ${actions.includes('create') ? 'replace' : 'delete'} ${address}${label ? ` (${label})` : ''}`
   })

@@ -14,6 +14,11 @@ export function cidrProblem(text: string): string | undefined {
   return undefined
 }
 
+/** `aws.clientsFrom` takes these in the place of ranges. */
+export function isSecurityGroup(text: string): boolean {
+  return /^sg-([\da-f]{8}|[\da-f]{17})$/.test(text)
+}
+
 /**
  * No organization has a network of more than 2^24 addresses. Ranges such as half of the internet only serve to get around a
  * check.

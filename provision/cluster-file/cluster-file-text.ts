@@ -120,7 +120,7 @@ function onAws({ region, sshFrom }: Extract<Machines, { kind: 'aws' }>, beginnin
     `aws:
   region: ${scalar(region)}
   sshFrom: [${scalar(range)}] # who may reach port 22: ${whose}
-  clientsFrom: [${OWN_VPC}] # who may reach the brokers: the VPC itself, and networks routed to it
+  clientsFrom: [${OWN_VPC}] # who may reach the brokers: the VPC itself, networks routed to it, and security groups
 
   # All that follows is optional; the values are ${size.values}.
   instanceType: ${size.instanceType}

@@ -111,6 +111,7 @@ export interface AwsSettings {
   readonly vpcCidr: string
   readonly publicAddresses: boolean
   readonly sshFrom: readonly string[]
+  /** Ranges, and ids of security groups. */
   readonly clientsFrom: readonly string[]
   readonly allowAnywhere: readonly ('ssh' | 'clients')[]
   readonly publicKeyFile: string

@@ -10,7 +10,7 @@ import { nearestKey } from '../../common/properties/nearest-key.ts'
 import { whyWithoutEffect } from '../../broker/config/other-keys.ts'
 import { disksOf } from '../commands/data-disks.ts'
 import { USER } from '../commands/host-layout.ts'
-import { cidrProblem, isAnywhere } from './cidr.ts'
+import { cidrProblem, isAnywhere, isSecurityGroup } from './cidr.ts'
 import type { Checked } from './cluster-file.ts'
 import { disksProblem, ONE_VOLUME_ON_AWS } from './disks.ts'
 import { checkListeners } from './listeners.ts'
@@ -137,7 +137,11 @@ function checkAws({ aws }: Checked, report: Report): void {
 
   function checkRanges(field: 'sshFrom' | 'clientsFrom', service: 'ssh' | 'clients'): void {
     for (const [index, range] of aws![field].entries()) {
-      const problem = cidrProblem(range)
+      if (service === 'clients' && isSecurityGroup(range)) continue
+      const problem =
+        service === 'clients' && /^[a-z]/i.test(range) && !range.includes(':')
+          ? `"${range}" is neither the id of a security group, as sg-0123456789abcdef0, nor an IPv4 range, as 203.0.113.0/24`
+          : cidrProblem(range)
       if (problem !== undefined) report(['aws', field, index], problem)
       else if (isAnywhere(range) && !aws!.allowAnywhere.includes(service)) {
         report(

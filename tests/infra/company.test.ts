@@ -195,11 +195,13 @@ await describeWith(standInTools, "in a company's account", (tools) => {
     "the keys for an account's rules apply to a running cluster, and replace nothing",
     async () => {
       edit({
+        clientsFrom: ['10.20.0.0/16', foreignGroup],
         permissionsBoundary: `${BOUNDARY}-of-ours`,
       })
       const output = await deploy()
       expect(output).not.toMatch(/must be replaced|will be replaced/)
       expect(await boundary()).toContain(`${BOUNDARY}-of-ours`)
+      expect(await admitted(foreignGroup)).toEqual([9092, 10092])
     },
     TIMEOUT_MS,
   )

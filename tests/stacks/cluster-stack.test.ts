@@ -297,3 +297,19 @@ test('permissionsBoundary limits both roles', async () => {
     [boundary, undefined],
   ])
 })
+
+test('a security group in clientsFrom reaches each port that a range reaches', async () => {
+  const rest = 'broker: { processes: 2 }\nlisteners: { OTHER: { port: 9094 } }\nschemas: true'
+  const { resources } = await synthesize(
+    clusterFile('clientsFrom: [10.99.0.0/16, sg-0123456789abcdef0]', rest),
+  )
+  const portsOf = (field: string, source: string): Set<unknown> =>
+    new Set(
+      resources('aws_vpc_security_group_ingress_rule').flatMap((rule) =>
+        rule[field] === source ? [rule['from_port']] : [],
+      ),
+    )
+  const ports = new Set([8081, 9092, 9094, 10_092, 10_094])
+  expect(portsOf('referenced_security_group_id', 'sg-0123456789abcdef0')).toEqual(ports)
+  expect(portsOf('cidr_ipv4', '10.99.0.0/16')).toEqual(ports)
+})

@@ -325,6 +325,8 @@ describe('a change of who may connect', () => {
   test.each([
     ['10.20.0.0/16, 10.99.0.0/16', '10.20.0.0/16', '10.99.0.0/16'],
     ['10.99.0.0/16', '', '10.99.0.0/16'],
+    ['10.99.0.0/16', 'sg-0123456789abcdef0', '10.99.0.0/16'],
+    ['sg-0123456789abcdef0, sg-01234567', 'sg-01234567, 10.0.0.0/8', 'sg-0123456789abcdef0'],
     ['10.99.0.0/16', '10.99.0.0/17, 10.99.192.0/18', '10.99.0.0/16'],
   ])('from [%s] to [%s] needs --allow-delete clients', async (from, to, lost) => {
     const refusal = await verdict(from, to)
