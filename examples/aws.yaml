@@ -41,6 +41,7 @@ aws:
   # instanceProfile: mine
   # Rules of a company's account (docs/company-accounts.md):
   # permissionsBoundary: arn:aws:iam::123456789012:policy/boundary
+  # volumeKmsKey: alias/volumes           # set it before the first deploy: a volume keeps its key
   # Terraform's state, for all who work on the cluster; default: in .brokerkit/ beside this file.
   # state: { bucket: our-terraform-states }
 

@@ -29,6 +29,8 @@ export interface SharedParts {
   readonly profileName: string
   /** The AWS partition: "aws", "aws-cn", … */
   readonly partition: string
+  /** The ARN of the KMS key for new volumes. */
+  readonly volumeKey?: string
   readonly placementGroup?: string
   readonly names?: PrivateNames
 }
@@ -51,7 +53,7 @@ export class BrokerNode extends Construct {
   constructor(scope: Construct, parts: BrokerNodeParts) {
     const { node, subnet, settings, names, partition } = parts
     super(scope, node.name)
-    const volume = makeDataVolume(this, node.name, subnet.availabilityZone, settings)
+    const volume = makeDataVolume(this, node.name, subnet.availabilityZone, settings, parts.volumeKey)
     const instance = this.makeInstance(parts, volume.availabilityZone)
     attach(this, instance.id, volume, {
       condition: this.sameArchitecture(parts.instanceType),
@@ -96,6 +98,7 @@ export class BrokerNode extends Construct {
         volumeType: 'gp3',
         volumeSize: settings.rootVolume.sizeGiB,
         encrypted: true,
+        ...(parts.volumeKey !== undefined && { kmsKeyId: parts.volumeKey }),
         tags: { Name: `${node.name}-root` },
       },
       tags,
@@ -107,6 +110,7 @@ export class BrokerNode extends Construct {
           'subnet_id',
           'private_ip',
           'placement_group',
+          'root_block_device[0].kms_key_id',
           // Others may attach further groups.
           'vpc_security_group_ids',
         ],

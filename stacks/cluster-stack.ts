@@ -36,6 +36,7 @@ import { PrivateNames } from './private-names.ts'
 import { compareWithQuotas } from './quotas.ts'
 import type { StackSettings } from './settings.ts'
 import { Snapshots } from './snapshots.ts'
+import { findVolumeKey } from './volume-key.ts'
 import { Bucket } from './bucket.ts'
 
 export interface ClusterStackOptions {
@@ -122,6 +123,7 @@ export class ClusterStack extends TerraformStack {
       keyName: settings.keyName ?? this.makeKeyPair(cluster, settings.publicKey!),
       profileName: settings.instanceProfile ?? role!.profileName,
       partition: new DataAwsPartition(this, 'partition').partition,
+      ...(settings.volumeKmsKey !== undefined && { volumeKey: findVolumeKey(this, settings.volumeKmsKey) }),
       ...(settings.placementGroup && {
         placementGroup: new PlacementGroup(this, 'placement', { name: cluster, strategy: 'spread' }).name,
       }),

@@ -16,6 +16,7 @@ export function makeDataVolume(
   name: string,
   availabilityZone: string,
   { dataVolume, cluster }: Pick<StackSettings, 'dataVolume' | 'cluster'>,
+  kmsKeyId: string | undefined,
 ): EbsVolume {
   return new EbsVolume(node, 'data', {
     availabilityZone,
@@ -24,6 +25,7 @@ export function makeDataVolume(
     iops: dataVolume.iops,
     throughput: dataVolume.throughputMiBps,
     encrypted: true,
+    ...(kmsKeyId !== undefined && { kmsKeyId }),
     finalSnapshot: dataVolume.protect,
     tags: { Name: `${name}-data`, [SNAPSHOT_TAG]: cluster },
     lifecycle: {

@@ -5,6 +5,9 @@ import { ProvisionError } from '../provision/operator/provision-error.ts'
 /** deploy.ts passes the request to the programs that cdktf starts. */
 export const REQUEST_VARIABLE = 'BROKERKIT_DEPLOY'
 
+/** The name of the data source for `aws.volumeKmsKey`. Terraform shows it if the key does not exist. */
+export const VOLUME_KEY = 'volumeKmsKey'
+
 export interface DeployRequest {
   /** Names of nodes, and keys of PARTS. */
   readonly allowDelete?: readonly string[]
@@ -20,6 +23,14 @@ export interface Plan {
   readonly resource_changes?: readonly ResourceChange[]
   /** From what the state has stored to what AWS has now. */
   readonly resource_drift?: readonly ResourceChange[]
+  /** It also has the data sources. */
+  readonly prior_state?: {
+    readonly values?: {
+      readonly root_module: {
+        readonly resources?: readonly { readonly address: string; readonly values: Attributes }[]
+      }
+    }
+  }
 }
 
 export interface ResourceChange {
@@ -40,7 +51,9 @@ export interface Attributes {
   readonly name?: string
   readonly description?: string
   readonly size?: number
-  readonly root_block_device?: readonly { readonly volume_size?: number; readonly tags?: Tags }[]
+  readonly volume_size?: number
+  readonly kms_key_id?: string
+  readonly root_block_device?: readonly Attributes[]
   readonly instance_type?: string
   readonly instance_state?: string
   readonly from_port?: number
@@ -143,7 +156,8 @@ export function refuseDeletions({ resource_changes: changes = [] }: Plan, reques
 }
 
 /** What the operator must do after the deploy. */
-export function planWarnings({ resource_changes: changes = [] }: Plan): string[] {
+export function planWarnings(plan: Plan): string[] {
+  const { resource_changes: changes = [] } = plan
   const machines = machinesIn(changes).filter(({ change }) => change.actions.includes('create'))
   const warnings = machines
     .map(nodeOf)
@@ -156,7 +170,26 @@ export function planWarnings({ resource_changes: changes = [] }: Plan): string[]
       'This deploy changes the SSH key only for new machines. Running machines keep the former key, and do not get the new one. ' +
         'See docs/runbooks/aws.md#change-the-ssh-key',
     )
+  const volumes = volumesWithOtherKey(plan)
+  if (volumes.length > 0)
+    warnings.push(
+      `aws.volumeKmsKey applies only to new volumes. These keep their former key, which must stay enabled: ${volumes.join(', ')}. ` +
+        'See docs/company-accounts.md#a-kms-key-for-volumes',
+    )
   return warnings
+}
+
+function volumesWithOtherKey({ resource_changes: changes = [], prior_state: state }: Plan): string[] {
+  const key = state?.values?.root_module.resources?.find(
+    ({ address }) => address === `data.aws_kms_key.${VOLUME_KEY}`,
+  )
+  if (key === undefined) return []
+  return changes.flatMap((one) => {
+    const { actions, before } = one.change
+    if (!(one.type in VOLUME_KEYS) || before === null || actions.includes('delete')) return []
+    const root = before.root_block_device?.[0]
+    return (root ?? before).kms_key_id === key.values.arn ? [] : `${nodeOf(one)}-${root ? 'root' : 'data'}`
+  })
 }
 
 /** The instances of the nodes that were deployed before. The state forgets a terminated instance, but not the rest of its node. */

@@ -143,6 +143,7 @@ function onAws({ region, sshFrom }: Extract<Machines, { kind: 'aws' }>, beginnin
   # instanceProfile: mine
   # Rules of a company's account (docs/company-accounts.md):
   # permissionsBoundary: arn:aws:iam::123456789012:policy/boundary
+  # volumeKmsKey: alias/volumes           # set it before the first deploy: a volume keeps its key
   # Terraform's state, for all who work on the cluster; default: in .brokerkit/ beside this file.
   # state: { bucket: our-terraform-states }
 `.replace('demo-1.demo.internal', `${beginning.name}-1.${beginning.name}.internal`),

@@ -124,6 +124,8 @@ export interface AwsSettings {
     readonly protect: boolean
   }
   readonly rootVolume: { readonly sizeGiB: number }
+  /** The KMS key for new volumes. By default, the account's key for EBS. */
+  readonly volumeKmsKey?: string
   readonly placementGroup: boolean
   /** `zoneId` is an existing zone. By default, `zone` is <name>.internal. */
   readonly privateDns: { readonly enabled: boolean; readonly zone?: string; readonly zoneId?: string }

@@ -170,6 +170,13 @@ function checkGivenParts(aws: NonNullable<Checked['aws']>, report: Report): void
       'what the nodes may do is decided by aws.instanceProfile; leave one of them out',
     )
   }
+  const keyRegion = aws.volumeKmsKey?.split(':')[3] ?? aws.region
+  if (keyRegion !== aws.region) {
+    report(
+      ['aws', 'volumeKmsKey'],
+      `${aws.volumeKmsKey} is in ${keyRegion}; volumes need a key in their own region, ${aws.region}`,
+    )
+  }
   if (aws.privateDns.zoneId !== undefined && aws.privateDns.zone === undefined) {
     report(['aws', 'privateDns', 'zoneId'], "give the zone's domain name too, as zone: example.internal")
   }

@@ -57,6 +57,7 @@ function edit(keys: object): void {
 await describeWith(standInTools, "in a company's account", (tools) => {
   let aws: StandInAws
   let foreignGroup: string
+  let volumeKey: string
 
   function run(flags: string): Promise<string> {
     const line = `npm run deploy -- ${flags} --skip-provider-lock --no-color --output`
@@ -82,6 +83,13 @@ await describeWith(standInTools, "in a company's account", (tools) => {
       )
       .map(({ fromPort }) => Number(fromPort))
       .toSorted((a, b) => a - b)
+  }
+
+  async function volumesWithKey(): Promise<string[]> {
+    const volumes = await aws.ec2(REGION, 'DescribeVolumes', 'volumeSet')
+    const encrypted = volumes.filter(({ kmsKeyId }) => kmsKeyId === volumeKey)
+    const tags = await Promise.all(encrypted.map(({ volumeId }) => tagsOf(volumeId as string)))
+    return tags.map(({ Name }) => Name!).toSorted()
   }
 
   async function boundary(): Promise<string> {
@@ -194,13 +202,20 @@ await describeWith(standInTools, "in a company's account", (tools) => {
   slowTest(
     "the keys for an account's rules apply to a running cluster, and replace nothing",
     async () => {
+      const key = (await aws.callKms(REGION, 'CreateKey')) as { KeyMetadata: { Arn: string } }
+      volumeKey = key.KeyMetadata.Arn
+      await aws.callKms(REGION, 'CreateAlias', { AliasName: 'alias/volumes', TargetKeyId: volumeKey })
+      ids.push(4)
       edit({
         clientsFrom: ['10.20.0.0/16', foreignGroup],
+        volumeKmsKey: 'alias/volumes',
         permissionsBoundary: `${BOUNDARY}-of-ours`,
       })
       const output = await deploy()
       expect(output).not.toMatch(/must be replaced|will be replaced/)
       expect(await boundary()).toContain(`${BOUNDARY}-of-ours`)
+      expect(await volumesWithKey()).toEqual(['demo-4-data', 'demo-4-root'])
+      expect(output).toMatch(/keep their former key.*demo-1-data.*demo-302-root/)
       expect(await admitted(foreignGroup)).toEqual([9092, 10092])
     },
     TIMEOUT_MS,
@@ -219,6 +234,7 @@ await describeWith(standInTools, "in a company's account", (tools) => {
         `the security group ${foreignGroup}, the tag Cost center 0, the tag Cost center 1.`,
       )
       expect(deployed('aws_instance.demo-302').id).not.toBe(before)
+      expect(await volumesWithKey()).toEqual(['demo-302-root', 'demo-4-data', 'demo-4-root'])
     },
     TIMEOUT_MS,
   )

@@ -313,3 +313,19 @@ test('a security group in clientsFrom reaches each port that a range reaches', a
   expect(portsOf('referenced_security_group_id', 'sg-0123456789abcdef0')).toEqual(ports)
   expect(portsOf('cidr_ipv4', '10.99.0.0/16')).toEqual(ports)
 })
+
+test.each([
+  'alias/volumes',
+  '1234abcd-12ab-34cd-56ef-1234567890ab',
+  'arn:aws:kms:eu-central-1:123456789012:alias/a/b',
+])('volumeKmsKey %s is for new root and data volumes', async (key) => {
+  const { resources, data } = await synthesize(clusterFile(`volumeKmsKey: '${key}'`))
+  expect(data('aws_kms_key')).toMatchObject([{ key_id: key }])
+  const encrypted = { kms_key_id: '${data.aws_kms_key.volumeKmsKey.arn}' }
+  const ignoring = (name: string) => ({ lifecycle: { ignore_changes: expect.arrayContaining([name]) } })
+  expect(resources('aws_ebs_volume')[0]).toMatchObject({ ...encrypted, ...ignoring('kms_key_id') })
+  expect(resources('aws_instance')[0]).toMatchObject({
+    root_block_device: encrypted,
+    ...ignoring('root_block_device[0].kms_key_id'),
+  })
+})

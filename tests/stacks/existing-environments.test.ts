@@ -13,8 +13,13 @@ const RULES = 'aws_vpc_security_group_ingress_rule'
 const RECORDS = 'terraform_data'
 const HOST_KEY = /ssh-ed25519 [A-Za-z0-9+/=]+(?! me@here)/g
 
-/** What newer releases leave to others. */
-const LEFT_ALONE = new Set(['vpc', 'vpc_security_group_ids', 'permissions_boundary'])
+/** What newer releases leave as it is. */
+const LEFT_ALONE = new Set([
+  'vpc',
+  'vpc_security_group_ids',
+  'permissions_boundary',
+  'root_block_device[0].kms_key_id',
+])
 
 function withoutLaterRules(key: string, value: unknown): unknown {
   if (key === 'precondition') return undefined

@@ -389,3 +389,17 @@ describe('a new machine for demo-2', () => {
     expect(refusalOf([replaced, machine(4, 'delete', 'stopped')], request)).toBe('passes')
   })
 })
+
+test('volumes that keep another key than aws.volumeKmsKey are named', () => {
+  const resource_changes = [
+    changeOf('aws_ebs_volume.demo-1_data', 'no-op', { kms_key_id: 'former' }),
+    changeOf('aws_ebs_volume.demo-2_data', 'no-op', { kms_key_id: 'ours' }),
+    changeOf('aws_ebs_volume.demo-3_data', 'create', null, {}),
+    changeOf('aws_instance.demo-2_instance', 'no-op', { root_block_device: [{ kms_key_id: 'former' }] }),
+  ]
+  const resources = [{ address: 'data.aws_kms_key.volumeKmsKey', values: { arn: 'ours' } }]
+  expect(planWarnings({ resource_changes, prior_state: { values: { root_module: { resources } } } })).toEqual(
+    [expect.stringContaining(': demo-1-data, demo-2-root.')],
+  )
+  expect(planWarnings({ resource_changes })).toEqual([])
+})

@@ -6,3 +6,4 @@ aws:
   sshFrom: [203.0.113.0/24]
   permissionsBoundary: arn:aws:iam::123456789012:policy/boundary
   clientsFrom: [10.20.0.0/16, sg-0123456789abcdef0]
+  volumeKmsKey: alias/volumes

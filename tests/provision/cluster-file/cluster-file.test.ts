@@ -277,6 +277,11 @@ describe('machines on AWS', () => {
       /aws\.clientsFrom\[0\]: "sg-eks" is neither the id of a security group, as sg-0/,
     ],
     [AWS.replace('203.0.113.0/24', 'sg-01234567'), /aws\.sshFrom\[0\]: "sg-01234567" is not an IPv4 range/],
+    [aws('volumeKmsKey: volumes'), /aws\.volumeKmsKey: "volumes" is not valid .*alias\/NAME, a key id/],
+    [
+      aws('volumeKmsKey: arn:aws:kms:us-east-1:123456789012:alias/a'),
+      /aws\.volumeKmsKey: arn:\S+ is in us-east-1; .* own region, eu-central-1/,
+    ],
     [aws('vpcCidr: 10.0.0.0/8'), /vpcCidr: 10\.0\.0\.0\/8 is not between \/16 and \/24/],
     [aws('dataVolume: { iops: 6000, sizeGiB: 10 }'), /dataVolume\.iops: 6000 is too much for 10 GiB/],
     [aws('dataVolume: { throughputMiBps: 1000 }'), /throughputMiBps: 1000 needs at least 4000 iops/],
