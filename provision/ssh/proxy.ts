@@ -26,8 +26,14 @@ export function openProxy(command: readonly string[]): Proxy {
   const output = new PassThrough()
   child.stdout.pipe(output, { end: false })
   child.on('close', () => output.end())
-  const socket = Duplex.from({ readable: output, writable: child.stdin })
+  // The command's own stdin closes at its exit, which would end the socket too early.
+  const input = new PassThrough()
+  input.pipe(child.stdin)
+  const socket = Duplex.from({ readable: output, writable: input })
   socket.on('end', () => socket.destroy())
-  socket.on('close', () => child.kill())
+  socket.on('close', () => {
+    child.stdin.destroy()
+    child.kill()
+  })
   return { socket, said: () => said.trim() }
 }

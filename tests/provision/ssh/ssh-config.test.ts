@@ -132,3 +132,12 @@ Host *
     )
   })
 })
+
+test('the error quotes a proxy whose last words arrive after its exit', async () => {
+  const proxy = ['sh', '-c', '(sleep 0.3; echo no way >&2) & exit 1']
+  const address = { name: 'node 1', host: 'node', port: 22, user: 'ubuntu', proxy }
+  const identityFile = file('key', newKeyPair().privateKey)
+  await expect(connect(address, { identityFile }, { accepted: [], revoked: [] })).rejects.toThrow(
+    'The SSH proxy said: no way',
+  )
+})
