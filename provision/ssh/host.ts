@@ -28,6 +28,8 @@ export interface Address {
   readonly knownAs?: { readonly host: string; readonly port: number }
   /** The command that connects to the host, if it is reached through another one. */
   readonly proxy?: readonly string[] | undefined
+  /** Explains what the proxy has printed on stderr, if it knows a better reason than SSH does. */
+  readonly proxyFailure?: (said: string) => HostError | undefined
 }
 
 export interface RunOptions {
@@ -123,9 +125,14 @@ export async function connect(
   const logins = await loginsFor(address.name, address.user, credentials)
   const client = new ssh2.Client()
   const proxy = address.proxy === undefined ? undefined : openProxy(address.proxy)
-  const refused = (why: string, Kind = HostError): HostError => {
+  const refused = (why: string, trouble?: HostTrouble, Kind = HostError): HostError => {
     const said = proxy?.said() ?? ''
-    return new Kind(said === '' ? why : `${why}\n  The SSH proxy said: ${said.replaceAll('\n', '\n  ')}`)
+    if (said === '') return new Kind(why).because(trouble)
+    const quoted = `\n  The SSH proxy said: ${said.replaceAll('\n', '\n  ')}`
+    const known = address.proxyFailure?.(said)
+    return known === undefined
+      ? new Kind(why + quoted).because(trouble)
+      : new HostError(known.message + quoted).because(known.trouble)
   }
   let refusal: HostError | undefined
   let agentTrouble = ''
@@ -154,12 +161,12 @@ export async function connect(
       else {
         const Kind = error.level === 'client-authentication' ? LoginRefused : HostError
         const failure = refusal ?? failureOf(address, error)
-        reject(refused(`${failure.message}${agentTrouble}`, Kind).because(failure.trouble))
+        reject(refused(`${failure.message}${agentTrouble}`, failure.trouble, Kind))
       }
     })
     client.once('close', () => reject(refused(closed(address))))
     const silence = setTimeout(() => {
-      reject(refused(explain(address, new Error('timed out'))).because({ code: 'no-answer' }))
+      reject(refused(explain(address, new Error('timed out')), { code: 'no-answer' }))
       client.destroy()
     }, REACH_TIMEOUT_MS)
     client.once('connect', () => clearTimeout(silence))
