@@ -17,6 +17,7 @@ import { DEFAULT_USER, type Inventory, type InventoryNode } from '../cluster-fil
 import { knownKeys, type KnownKeys } from '../ssh/known-hosts.ts'
 import type { ClusterSettings } from '../plan/plan.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { throughSessionManager } from '../ssh/session-manager.ts'
 import { sshConfigOf } from '../ssh/ssh-config.ts'
 import { takeLock, type HostLock } from './lock.ts'
 import type { Node } from './node.ts'
@@ -151,7 +152,8 @@ export async function connectForStreams(
   const { id, name, sshHost, sshPort, sshUser } = inventory
   const config = sshConfigOf(sshHost, { user: sshUser, port: sshPort })
   const { hostName: host, port, knownAs, proxy, agentSocket, identityFiles: otherFiles } = config
-  const address = { name: `node ${id} (${name})`, host, port, user: sshUser, knownAs, proxy }
+  const direct = { name: `node ${id} (${name})`, host, port, user: sshUser, knownAs, proxy }
+  const address = file.aws === undefined ? direct : throughSessionManager(direct, file.aws.region)
   const credentials = { identityFile: file.ssh.identityFile, otherFiles, agentSocket }
   const known = await knownKeysOf(inventory, file)
   return connect(address, credentials, known).catch((error: unknown) => {

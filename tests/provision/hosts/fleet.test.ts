@@ -1,7 +1,8 @@
 /** Runs that cannot reach all of their hosts, or that reach the wrong hosts. */
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 
+import { execa } from 'execa'
 import type { ServerChannel } from 'ssh2'
 
 import { parseClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
@@ -138,3 +139,23 @@ test('ubuntu is tried after the host refuses the user of ~/.ssh/config', async (
   await expect(connectForStreams(node, named)).rejects.toThrow('ann')
   picky.stop()
 })
+
+test('a node on AWS whose host is the id of its instance is reached through Session Manager', async () => {
+  const { clusterFile, inventory } = target()
+  const bin = file('bin')
+  mkdirSync(bin)
+  const pipe = `process.stdin.pipe(net.connect(${server.port}, '127.0.0.1')).pipe(process.stdout)`
+  const script = `#!/bin/sh\n[ "$4 $6" = 'eu-west-1 i-01234567' ] && exec ${process.execPath} -e "${pipe}"`
+  writeFileSync(`${bin}/aws`, script, { mode: 0o755 })
+  const text = 'name: demo\nnodes: [{ id: 1 }]\naws: { region: eu-west-1, sshFrom: [10.0.0.0/8] }'
+  const onAws = { ...parseClusterFile(text, file('cluster.yaml')), ssh: clusterFile!.ssh }
+  const node = { ...inventory.nodes[0]!, sshHost: 'i-01234567', sshPort: 22 }
+  // Jest's process.env does not reach child processes, so another process connects.
+  const program = `const { connectForStreams } = await import('./provision/hosts/fleet.ts')
+const host = await connectForStreams(...${JSON.stringify([node, onAws])})
+console.log(host.name)
+host.close()`
+  const env = { PATH: `${bin}:${process.env['PATH']}` }
+  const { stdout } = await execa(process.execPath, ['--input-type=module', '-e', program], { env })
+  expect(stdout).toBe('node 1 (demo-1)')
+}, 60_000)
