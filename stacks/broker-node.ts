@@ -60,10 +60,12 @@ export class BrokerNode extends Construct {
       errorMessage: `${settings.instanceType} has another processor architecture than ${node.name} was made for, and would not boot its system: choose a type of the same one (docs/runbooks/aws.md)`,
     })
     new Alarms(this, { settings, node: node.name, instanceId: instance.id, partition })
+    const address = settings.publicAddresses ? this.publicAddress(instance, node) : instance.privateIp
     this.inventory = {
       id: node.id,
       name: node.name,
-      sshHost: settings.publicAddresses ? this.publicAddress(instance, node) : instance.privateIp,
+      // Session Manager knows a machine by its id (provision/ssh/session-manager.ts).
+      sshHost: settings.sshFrom.length === 0 ? instance.id : address,
       sshPort: SSH_PORT,
       sshUser: settings.sshUser,
       address: instance.privateIp,

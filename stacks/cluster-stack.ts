@@ -19,6 +19,7 @@ import { PlacementGroup } from '@cdktf/provider-aws/lib/placement-group/index.js
 import { AwsProvider } from '@cdktf/provider-aws/lib/provider/index.js'
 import { INVENTORY_OUTPUT, type Inventory } from '../provision/cluster-file/inventory.ts'
 import type { Backend } from '../provision/cluster-file/terraform-state.ts'
+import { hasNoWayOut } from '../provision/cluster-file/way-out.ts'
 import { BrokerNode, type SharedParts } from './broker-node.ts'
 import { BrokersPerNode } from './brokers-per-node.ts'
 import { Firewall } from './firewall.ts'
@@ -34,10 +35,14 @@ import { OneAtATime } from './one-at-a-time.ts'
 import { FOREIGN_TAGS, literally, OWN_TAGS } from './outside-changes.ts'
 import { PrivateNames } from './private-names.ts'
 import { compareWithQuotas } from './quotas.ts'
+import { ServiceEndpoint } from './service-endpoint.ts'
 import type { StackSettings } from './settings.ts'
 import { Snapshots } from './snapshots.ts'
 import { findVolumeKey } from './volume-key.ts'
 import { Bucket } from './bucket.ts'
+
+/** What the agent of Session Manager calls, from version 3.3.40. */
+const SESSION_SERVICES = ['ssm', 'ssmmessages']
 
 export interface ClusterStackOptions {
   /** By node name. */
@@ -64,6 +69,9 @@ export class ClusterStack extends TerraformStack {
     const shared = this.sharedParts(settings, network, role)
     new KmsKeys(this, settings, shared.partition, role?.roleId)
     if (needsKmsEndpoint(settings)) new KmsEndpoint(this, settings, network, shared.securityGroupId)
+    if (settings.sshFrom.length === 0 && hasNoWayOut(settings))
+      for (const service of SESSION_SERVICES)
+        new ServiceEndpoint(this, service, settings, network, shared.securityGroupId)
     const bucket =
       settings.bucket &&
       new Bucket(this, settings, { network, partition: shared.partition, roleId: role?.roleId })

@@ -110,6 +110,7 @@ export interface AwsSettings {
   /** The range of the new VPC. In an existing VPC, the part of its range for the new subnets. */
   readonly vpcCidr: string
   readonly publicAddresses: boolean
+  /** If empty, SSH goes through Session Manager. */
   readonly sshFrom: readonly string[]
   /** Ranges, and ids of security groups. */
   readonly clientsFrom: readonly string[]

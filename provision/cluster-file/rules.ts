@@ -119,6 +119,12 @@ function checkAws({ aws }: Checked, report: Report): void {
   const prefix = Number(aws.vpcCidr.split('/')[1])
   if (vpcProblem !== undefined) report(['aws', 'vpcCidr'], vpcProblem)
   else if (prefix < 16 || prefix > 24) report(['aws', 'vpcCidr'], `${aws.vpcCidr} is not between /16 and /24`)
+  if (aws.sshFrom.length === 0 && !aws.sessionManager && aws.instanceProfile === undefined) {
+    report(
+      ['aws', 'sshFrom'],
+      '[] closes port 22, so nothing could reach the nodes; name your own range, as [203.0.113.0/24], or set aws.sessionManager: true',
+    )
+  }
   checkRanges('sshFrom', 'ssh')
   checkRanges('clientsFrom', 'clients')
   const { sizeGiB, iops, throughputMiBps } = aws.dataVolume

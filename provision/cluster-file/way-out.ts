@@ -22,7 +22,7 @@ export function wayOutWarnings(file: ClusterFile, ...more: readonly string[]): s
   ]
 }
 
-function needsOf(file: ClusterFile, { region, sessionManager }: AwsSettings): string[] {
+function needsOf(file: ClusterFile, { region, sessionManager, sshFrom }: AwsSettings): string[] {
   const isElsewhere = (key: string): boolean => key.startsWith('arn:') && key.split(':')[3] !== region
   return [
     ...Object.keys(file.alerts?.channels ?? {}).map((name) => `the alert channel ${name}`),
@@ -34,6 +34,7 @@ function needsOf(file: ClusterFile, { region, sessionManager }: AwsSettings): st
       .map((key) => `the KMS key ${key}`),
     ...(file.oauth === undefined ? [] : ['logins with oauth']),
     ...URL_SETTINGS.filter((setting) => setting in file.broker.settings),
-    ...(sessionManager ? ['Session Manager'] : []),
+    // With an empty sshFrom, the stack makes endpoints for it.
+    ...(sessionManager && sshFrom.length > 0 ? ['Session Manager'] : []),
   ]
 }

@@ -5,6 +5,8 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { stringify } from 'yaml'
+import { readClusterFile } from '../../provision/cluster-file/cluster-file.ts'
+import { inventoryOf } from '../../provision/cluster-file/inventory.ts'
 import { describeWith } from '../support/requires.ts'
 import { slowTest } from '../support/slow-test.ts'
 import { ROOT, runStep, StandInAws, standInTools } from '../support/stand-in-aws.ts'
@@ -208,6 +210,8 @@ await describeWith(standInTools, "in a company's account", (tools) => {
       ids.push(4)
       edit({
         clientsFrom: ['10.20.0.0/16', foreignGroup],
+        sshFrom: [],
+        sessionManager: true,
         volumeKmsKey: 'alias/volumes',
         permissionsBoundary: `${BOUNDARY}-of-ours`,
       })
@@ -216,6 +220,9 @@ await describeWith(standInTools, "in a company's account", (tools) => {
       expect(await boundary()).toContain(`${BOUNDARY}-of-ours`)
       expect(await volumesWithKey()).toEqual(['demo-4-data', 'demo-4-root'])
       expect(output).toMatch(/keep their former key.*demo-1-data.*demo-302-root/)
+      expect(await admitted('203.0.113.0/24')).toEqual([])
+      const { nodes } = await inventoryOf(await readClusterFile(path.join(folder, 'cluster.yaml')))
+      expect(nodes[0]!.sshHost).toBe(deployed('aws_instance.demo-1').id)
       expect(await admitted(foreignGroup)).toEqual([9092, 10092])
     },
     TIMEOUT_MS,

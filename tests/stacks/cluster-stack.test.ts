@@ -329,3 +329,34 @@ test.each([
     ...ignoring('root_block_device[0].kms_key_id'),
   })
 })
+
+describe('an empty sshFrom', () => {
+  const closed = (more: string): Promise<Synthesized> =>
+    synthesize(clusterFile(more).replace('203.0.113.0/24', ''))
+
+  test('opens no port 22, and names the instances in the inventory', async () => {
+    const { resources, stack } = await closed('sessionManager: true')
+    expect(resources('aws_vpc_security_group_ingress_rule').map((rule) => rule['from_port'])).not.toContain(
+      22,
+    )
+    expect(stack.output['inventory']).toHaveProperty(
+      'value.nodes.0.sshHost',
+      expect.stringMatching(/aws_instance\.demo-1_\w+\.id}$/),
+    )
+    // They are the nodes' way to Session Manager.
+    expect(resources('aws_eip')).toHaveLength(3)
+    expect(resources('aws_vpc_endpoint')).toEqual([])
+  })
+
+  test("gets endpoints for Session Manager only in the stack's own VPC without public addresses", async () => {
+    const servicesOf = async (more: string): Promise<unknown[]> =>
+      (await closed(`publicAddresses: false, ${more}`))
+        .resources('aws_vpc_endpoint')
+        .map((one) => one['service_name'])
+    expect(await servicesOf('instanceProfile: ours')).toEqual([
+      'com.amazonaws.eu-central-1.ssm',
+      'com.amazonaws.eu-central-1.ssmmessages',
+    ])
+    expect(await servicesOf('sessionManager: true, subnetIds: [subnet-01234567]')).toEqual([])
+  })
+})

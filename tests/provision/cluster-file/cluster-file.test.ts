@@ -282,6 +282,7 @@ describe('machines on AWS', () => {
       aws('volumeKmsKey: arn:aws:kms:us-east-1:123456789012:alias/a'),
       /aws\.volumeKmsKey: arn:\S+ is in us-east-1; .* own region, eu-central-1/,
     ],
+    [AWS.replace('203.0.113.0/24', ''), /aws\.sshFrom: \[\] closes port 22, .* aws\.sessionManager: true/],
     [aws('vpcCidr: 10.0.0.0/8'), /vpcCidr: 10\.0\.0\.0\/8 is not between \/16 and \/24/],
     [aws('dataVolume: { iops: 6000, sizeGiB: 10 }'), /dataVolume\.iops: 6000 is too much for 10 GiB/],
     [aws('dataVolume: { throughputMiBps: 1000 }'), /throughputMiBps: 1000 needs at least 4000 iops/],

@@ -49,3 +49,7 @@ test.each([
 test("the stack's endpoints lead to the bucket and the keys of the region", () => {
   expect(warningsOf({ kmsKeys: ['alias/a', keyIn('eu-central-1')] }, { bucket: true })).toEqual([])
 })
+
+test('with an empty sshFrom, they also lead to Session Manager', () => {
+  expect(warningsOf({ sshFrom: [], sessionManager: true }, {})).toEqual([])
+})
