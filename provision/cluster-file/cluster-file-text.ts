@@ -37,7 +37,12 @@ export type Size = keyof typeof SIZES
 
 export type Machines =
   | { readonly kind: 'existing'; readonly nodes: readonly Machine[]; readonly sshUser?: string }
-  | { readonly kind: 'aws'; readonly region: string; readonly sshFrom?: string }
+  | {
+      readonly kind: 'aws'
+      readonly region: string
+      readonly sshFrom?: string
+      readonly sessionManager?: boolean
+    }
 
 export interface Machine {
   readonly address: string
@@ -99,12 +104,16 @@ function existingNode({ address, hostName }: Machine, index: number): string {
 ${hostName === undefined ? '' : `    hostName: ${scalar(hostName)}\n`}`
 }
 
-function onAws({ region, sshFrom }: Extract<Machines, { kind: 'aws' }>, beginning: Beginning): string[] {
+function onAws(
+  { region, sshFrom, sessionManager = false }: Extract<Machines, { kind: 'aws' }>,
+  beginning: Beginning,
+): string[] {
   const identity = beginning.identityFile ?? DEFAULT_IDENTITY
   const size = SIZES[beginning.size ?? 'standard']
-  const range = sshFrom ?? OWN_VPC
-  const whose =
+  const range = sessionManager ? '' : scalar(sshFrom ?? OWN_VPC)
+  const own =
     sshFrom === undefined ? "CHANGE THIS to your own range; so far it is the VPC's" : 'your own range'
+  const whose = sessionManager ? 'nobody, because SSH goes through Session Manager' : own
   return [
     'Three machines on AWS.',
     `#   npm run deploy         creates the machines; it shows its plan and asks first
@@ -119,7 +128,7 @@ function onAws({ region, sshFrom }: Extract<Machines, { kind: 'aws' }>, beginnin
 `,
     `aws:
   region: ${scalar(region)}
-  sshFrom: [${scalar(range)}] # who may reach port 22: ${whose}
+  sshFrom: [${range}] # who may reach port 22: ${whose}
   clientsFrom: [${OWN_VPC}] # who may reach the brokers: the VPC itself, networks routed to it, and security groups
 
   # All that follows is optional; the values are ${size.values}.
@@ -133,7 +142,7 @@ function onAws({ region, sshFrom }: Extract<Machines, { kind: 'aws' }>, beginnin
   privateDns: { enabled: true } # names in the VPC that brokers advertise: demo-1.demo.internal
   alarms: { recover: true, notify: [] } # recover from failed hardware and hung systems; notify: SNS topics
   snapshots: { keep: 7, at: '03:00' } # of the data volumes, each day, UTC
-  sessionManager: false # a way in without port 22
+  sessionManager: ${sessionManager} # a way in without port 22
   tags: {} # for everything that is made
   # What exists already:
   # vpcId: vpc-0123456789abcdef0          # vpcCidr is then the free part of its range for three new subnets

@@ -23,6 +23,7 @@ export interface Answers {
   /** The AWS region. */
   readonly aws?: string
   readonly sshFrom?: string
+  readonly sessionManager?: boolean
   readonly sshUser?: string
   readonly sshKey?: string
   readonly size?: Size
@@ -69,7 +70,7 @@ export async function writeClusterFile(answers: Answers, { file, resolve }: Surr
 }
 
 async function machinesOf(
-  { nodes, aws, sshFrom, sshUser }: Answers,
+  { nodes, aws, sshFrom, sessionManager, sshUser }: Answers,
   resolve: Surroundings['resolve'],
 ): Promise<Machines> {
   if (nodes !== undefined && aws !== undefined) {
@@ -78,11 +79,18 @@ async function machinesOf(
   if (aws !== undefined) {
     if (sshUser !== undefined)
       throw new UsageError('--ssh-user is for machines that exist: leave it out with --aws')
-    return { kind: 'aws', region: aws, ...(sshFrom !== undefined && { sshFrom }) }
+    return {
+      kind: 'aws',
+      region: aws,
+      ...(sshFrom !== undefined && { sshFrom }),
+      ...(sessionManager && { sessionManager }),
+    }
   }
   if (nodes === undefined) throw new UsageError('say which machines: --nodes, or --aws')
   if (sshFrom !== undefined)
     throw new UsageError('--ssh-from is for machines on AWS: leave it out with --nodes')
+  if (sessionManager)
+    throw new UsageError('--session-manager is for machines on AWS: leave it out with --nodes')
   const names = nodes.split(',').map((node) => node.trim())
   if (names.includes(''))
     throw new UsageError(
@@ -141,7 +149,10 @@ function nextSteps(machines: Machines, file: string): Written['next'] {
   ] as const
   const deploy = `${file === 'cluster.yaml' ? '' : `CLUSTER_FILE=${file} `}npm run deploy`
   return [
-    machines.sshFrom === undefined ? range : region,
+    machines.sshFrom === undefined && !machines.sessionManager ? range : region,
+    ...(machines.sessionManager
+      ? [['docs/company-accounts.md', 'says what Session Manager needs on this machine'] as const]
+      : []),
     [deploy, 'creates the machines, once you approve its plan'],
     provision,
   ]

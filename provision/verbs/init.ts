@@ -17,6 +17,7 @@ interface InitOptions {
   readonly nodes?: string
   readonly aws?: string
   readonly sshFrom?: string
+  readonly sessionManager?: boolean
   readonly sshUser?: string
   readonly sshKey?: string
   readonly size?: Size
@@ -39,6 +40,12 @@ export const init: Verb = {
       .addOption(new Option('--aws <region>', 'create three machines in this AWS region'))
       .addOption(
         new Option('--ssh-from <range>', 'AWS: address range that may reach port 22, such as 203.0.113.0/24'),
+      )
+      .addOption(
+        new Option(
+          '--session-manager',
+          'AWS: reach the machines through Session Manager, and close port 22',
+        ).conflicts('sshFrom'),
       )
       .addOption(
         new Option(
@@ -92,7 +99,7 @@ async function asked(options: InitOptions): Promise<InitOptions> {
   const aws =
     nodes === undefined ? ((await ask('In which AWS region? (eu-central-1) ')) ?? 'eu-central-1') : undefined
   const sshFrom =
-    aws === undefined
+    aws === undefined || options.sessionManager
       ? undefined
       : (options.sshFrom ?? (await ask('Which address range may use SSH, such as 203.0.113.0/24? ')))
   return {

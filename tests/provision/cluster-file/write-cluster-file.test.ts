@@ -56,6 +56,12 @@ test('init for AWS admits SSH only from inside the VPC, and says where to change
   expect(await readFile(file, 'utf8')).toContain('CHANGE THIS to your own range')
 })
 
+test('init for AWS with Session Manager closes port 22', async () => {
+  await write({ aws: 'us-east-1', sessionManager: true })
+  expect((await readClusterFile(file)).aws).toMatchObject({ sshFrom: [], sessionManager: true })
+  expect(await readFile(file, 'utf8')).not.toContain('CHANGE THIS')
+})
+
 test('the defaults that init writes are the real defaults', () => {
   for (const machines of [
     { kind: 'existing', nodes: [{ address: '10.0.0.1' }] },
@@ -154,6 +160,7 @@ test.each<[string, Answers, RegExp]>([
     /0\.0\.0\.0\/0 is the whole internet/,
   ],
   ['both kinds of machines', { nodes: NODES, aws: 'eu-central-1' }, /choose one/],
+  ['Session Manager for own machines', { nodes: NODES, sessionManager: true }, /is for machines on AWS/],
   ['no machines', {}, /say which machines: --nodes, or --aws/],
   ['a range for machines that exist', { nodes: NODES, sshFrom: '10.0.0.0/8' }, /leave it out with --nodes/],
 ])('init refuses %s, and writes nothing', async (_, answers, message) => {
