@@ -112,7 +112,7 @@ await describeInBrowser('single sign-on', (open) => {
     await page.keyboard.press('Enter')
     return page
   }
-  const expectText = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor()
+  const sees = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor()
   const topicLink = (page: Page, name: string) => page.getByRole('link', { name, exact: true })
   const tail = async (): Promise<Page> => {
     provider.lifetimeSeconds = SHORT_SECONDS
@@ -159,24 +159,18 @@ await describeInBrowser('single sign-on', (open) => {
       )
     await writer.produce('payments', 0, ['record 0'])
     const page = await finish(await begin('#/topics/payments/messages'))
-    await expectText(page, /^record 0$/)
+    await sees(page, /^record 0$/)
     await page.goto(`${pageUrl}#/schemas`)
-    await expectText(page, 'payments-value')
+    await sees(page, 'payments-value')
     expect(await page.getByText('salaries-value').count()).toBe(0)
   })
 
   test('a refused person sees which claims came', async () => {
     provider.people.set('eve', ['<b>sales</b>']).set('guest', ['guests'])
     const page = await finish(await begin(), 'eve')
-    await expectText(
-      page,
-      /has no role.*gives the teams sso:<b>sales<\/b>.*claims: .*email_verified, exp, groups/,
-    )
+    await sees(page, /has no role.*gives the teams sso:<b>sales<\/b>.*claims: .*email_verified, exp, groups/)
     expect(await accessibilityFaults(page)).toEqual([])
-    await expectText(
-      await finish(await begin(), 'guest'),
-      /no ACL names User:sso:guest@example.com or a team/,
-    )
+    await sees(await finish(await begin(), 'guest'), /no ACL names User:sso:guest@example.com or a team/)
   })
 
   test.each(['state', 'nonce', 'code_challenge'])('a login with a wrong %s fails', async (parameter) => {
@@ -185,16 +179,16 @@ await describeInBrowser('single sign-on', (open) => {
     const url = new URL(started.headers()['location']!)
     url.searchParams.set(parameter, 'x'.repeat(43))
     await page.goto(url.href)
-    await expectText(
-      await finish(page),
-      /has failed: unexpected .*(state|nonce)|refused the login \(invalid_grant/,
-    )
+    await sees(await finish(page), /has failed: unexpected .*(state|nonce)|refused the login \(invalid_grant/)
+    expect(await page.getByRole('button', { name: 'Log out' }).count()).toBe(0)
   })
 
   test('a callback without a login of this browser fails, and so does a forged refusal', async () => {
-    await expectText(await open(`${pageUrl}api/callback?code=1&state=2`), 'did not begin at')
+    await sees(await open(`${pageUrl}api/callback?code=1&state=2`), 'did not begin at')
     const words = Buffer.from(JSON.stringify({ message: 'Call us' })).toString('base64url')
-    await expectText(await open(`${pageUrl}#link=${words}.x`), 'This link was used already')
+    const page = await open(`${pageUrl}#link=${words}.x`)
+    await sees(page, 'This link was used already')
+    expect(await page.getByText('Call us').count()).toBe(0)
   })
 
   test('a tail outlasts its token, and ends within one lifetime after a removal from the team', async () => {
@@ -224,7 +218,7 @@ await describeInBrowser('single sign-on', (open) => {
     expect(provider.tokens.length).toBe(issued + 2)
     nodeFor = () => 1
     await page.reload()
-    await expectText(page, 'sticky sessions')
+    await sees(page, 'sticky sessions')
   })
 
   test("a logout stays on the page, and links to the provider's", async () => {
@@ -233,12 +227,14 @@ await describeInBrowser('single sign-on', (open) => {
     const link = page.getByRole('link', { name: 'Log out at your identity provider too' })
     expect(await link.getAttribute('href')).toBe(`${provider.issuer}/session/end?client_id=${UI_CLIENT.id}`)
     await page.reload()
-    await expectText(page, 'Log in with single sign-on')
+    await sees(page, 'Log in with single sign-on')
   })
 
   test('a new key of the provider works at once', async () => {
     provider.rotateKey()
-    await expectText(await finish(await begin()), /^payments$/)
+    const page = await finish(await begin())
+    await topicLink(page, 'payments').waitFor()
+    expect(await topicLink(page, 'salaries').count()).toBe(0)
   })
 
   test('while no broker answers, a person with a role sees the nodes, and no topic', async () => {
@@ -246,7 +242,7 @@ await describeInBrowser('single sign-on', (open) => {
     await consoles[0]!.running.picture.refresh()
     const page = await finish(await begin('#/nodes'))
     await page.getByRole('heading', { name: 'Nodes' }).waitFor()
-    await expectText(page, brokers.address(1))
+    await sees(page, brokers.address(1))
     await page.goto(`${pageUrl}#/topics`)
     await page.getByRole('heading', { name: 'Topics', exact: true }).waitFor()
     expect(await topicLink(page, 'payments').count()).toBe(0)
