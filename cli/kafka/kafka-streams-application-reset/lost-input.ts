@@ -1,5 +1,5 @@
 /** Once retention has deleted records of an input, the changelogs have the only copy of their effects. */
-import { listGroupOffsets } from '../../../client/admin/groups.ts'
+import { type GroupOffset, listGroupOffsets } from '../../../client/admin/groups.ts'
 import { EARLIEST, LATEST } from '../../../client/admin/offsets.ts'
 import { keepAdvice, refillAdvice, snapshotAdvice, tableOfTopic } from '../../../streams/reset-advice.ts'
 import { cleanupOf } from '../../../streams/runtime/cleanup.ts'
@@ -15,7 +15,7 @@ import { SCENARIOS, type Session, topicsOf } from './options.ts'
 
 /** Refuses a reset to the beginning that would delete state for good. Other losses get a warning. */
 export async function checkInputs(session: Session, internalTopics: readonly string[]): Promise<void> {
-  const { given, terminal, cluster, allTopics } = session
+  const { given, terminal, cluster, allTopics, applicationId } = session
   const lost: string[] = []
   for (const topic of new Set(topicsOf(given, 'input')))
     if (
@@ -28,19 +28,25 @@ export async function checkInputs(session: Session, internalTopics: readonly str
 
   const isFromBeginning =
     given.integer('to-offset') === 0 || SCENARIOS.every((name) => name === 'to-earliest' || !given.has(name))
-  const needed = isFromBeginning && !given.has('accept-data-loss') ? await feedingState(session, lost) : []
+  const mayRefuse = isFromBeginning && !given.has('accept-data-loss')
+  const offsets = mayRefuse ? await listGroupOffsets(cluster, applicationId) : []
+  const needed = mayRefuse ? await feedingState(session, lost, offsets) : []
   if (needed.length > 0 && (await hasLastingState(session, internalTopics)))
     throw new ToolError(
       `${needed.map(lossIn).join(' ')} The application's state may have the only copy of those records' effects, so nothing was reset or deleted.`,
       'java.lang.IllegalStateException',
-      await adviceFor(session, needed),
+      await adviceFor(session, needed, offsets),
     )
   for (const topic of lost) terminal.log('WARN', `${lossIn(topic)} The new results will lack those records.`)
 }
 
 /** Only the rows of a table can be written again. */
-async function adviceFor({ cluster, applicationId }: Session, topics: readonly string[]): Promise<string> {
-  const captured = (await listGroupOffsets(cluster, applicationId)).filter(({ metadata }) =>
+async function adviceFor(
+  { cluster }: Session,
+  topics: readonly string[],
+  offsets: readonly GroupOffset[],
+): Promise<string> {
+  const captured = offsets.filter(({ metadata }) =>
     decodeMetadata(metadata)?.marks.some(([name]) => name === CAPTURED_FROM),
   )
   const bootstrap = cluster.settings.bootstrap[0]!
@@ -74,10 +80,10 @@ async function isAboveZero({ cluster }: Session, topic: string, timestamp: numbe
 
 /** Java and earlier releases do not say which inputs fill their stores, or from which offset, so all of theirs count. */
 async function feedingState(
-  { cluster, applicationId }: Session,
+  { cluster }: Session,
   topics: readonly string[],
+  offsets: readonly GroupOffset[],
 ): Promise<string[]> {
-  const offsets = await listGroupOffsets(cluster, applicationId)
   const partitions = await allPartitions(cluster, topics)
   const firsts = await offsetsAt(cluster, partitions, EARLIEST)
   return topics.filter((topic) => {
