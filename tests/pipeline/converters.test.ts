@@ -1,10 +1,12 @@
 /** A real connector captures one table through each converter, and `captured()` must give the same row. */
 import { avro, jsonSchema, protobuf, SchemaRegistry } from '../../schemas/api.ts'
+import * as present from '../../streams/api.ts'
 import { captured, KafkaStreams, StreamsBuilder } from '../../streams/api.ts'
 import { connectorOf } from '../connect/connectors/postgres/scenario.ts'
 import { recordsOf } from '../connect/support/records-of.ts'
 import { WorkerScene } from '../connect/support/worker-scene.ts'
 import { postgres } from '../setup/postgres.ts'
+import { unpackFormerRelease } from '../support/former-release.ts'
 import { type PostgresServer, startPostgres } from '../support/postgres.ts'
 import { startTestRegistry } from '../support/registry.ts'
 import { describeWith } from '../support/requires.ts'
@@ -116,4 +118,83 @@ await describeWith(postgres, 'a captured row', (programs) => {
     },
     120_000,
   )
+
+  describe('after a new nullable column in a quiet table', () => {
+    async function capture(name: string, mode: string) {
+      await server.query(`CREATE TABLE ${name} (id int PRIMARY KEY); INSERT INTO ${name} VALUES (1), (2)`)
+      const { rest } = await scene.worker('standalone')
+      const keys = connectorOf(server, name, {
+        'drift.handling.mode': mode,
+        'table.include.list': `public.${name}`,
+        'table.poll.interval.ms': '100',
+        'topic.creation.default.retention.ms': '-1',
+      })
+      await rest.put(name, keys)
+      const topic = `${name}.public.${name}`
+      await scene.values(topic, 2)
+      await server.query(`ALTER TABLE ${name} ADD gone timestamptz`)
+      const isDone = async () =>
+        /gone.*"read":null/.test(JSON.stringify(await rest.call('GET', `/connectors/${name}/offsets`)))
+      await waitUntil(isDone, 'the task has dealt with the column', 60_000)
+      return { rest, keys, topic, status: async () => JSON.stringify(await rest.tasks(name)) }
+    }
+    async function start(library: typeof present, id: string, add: (builder: StreamsBuilder) => unknown) {
+      const builder = new library.StreamsBuilder()
+      add(builder)
+      const streams = new library.KafkaStreams(builder.build(), {
+        'application.id': id,
+        'bootstrap.servers': scene.bootstrap,
+        'state.dir': scene.folder,
+        onWarning() {},
+      })
+      scene.keep({ stop: () => streams.close() })
+      await streams.start()
+    }
+
+    test('comes once in a stream of release 0.5.0, and the next change ends the warning', async () => {
+      unpackFormerRelease(`${scene.folder}/release`, '0.5.0')
+      const former = (await import(`${scene.folder}/release/streams/api.ts`)) as typeof present
+      const { topic, status } = await capture('former', 'repair')
+      const ids: unknown[] = []
+      await start(former, 'former', (builder) =>
+        builder.stream(topic, former.captured()).peek((_, id) => void ids.push(id)),
+      )
+      await server.query('INSERT INTO former VALUES (3)')
+      await waitUntil(() => ids.includes(3), 'the stream has the new row', 60_000)
+      expect(ids).toEqual([1, 2, 3])
+      await waitUntil(async () => !(await status()).includes('warnings'), 'the status is clean', 60_000)
+    }, 120_000)
+
+    test.each([
+      ['repair', 'stream'],
+      ['repair', 'table'],
+      ['warn', 'stream'],
+    ] as const)(
+      'has that column by the advice of %s, in a %s',
+      async (mode, kind) => {
+        const name = `quiet_${mode}_${kind}`
+        const { rest, keys, topic, status } = await capture(name, mode)
+        const advice = /has the new column gone.*? set (\S+)=(\w+)/
+        await waitUntil(async () => advice.test(await status()), 'the task warns', 60_000)
+        const [, key, value] = advice.exec(await status())!
+        await rest.put(name, { ...keys, [key!]: value! })
+        await scene.values(topic, 3)
+        await waitUntil(async () => !(await status()).includes('warnings'), 'the status is clean', 60_000)
+        const ids: unknown[] = []
+        await start(present, name, (builder) =>
+          (kind === 'stream'
+            ? builder.stream(topic, captured())
+            : builder.table(topic, captured()).toStream()
+          )
+            .filter((row) => row?.['gone'] === null)
+            .peek((_, id) => void ids.push(id)),
+        )
+        await waitUntil(() => ids.includes(2), 'the application has the old rows', 60_000)
+        await server.query(`INSERT INTO ${name} VALUES (3)`)
+        await waitUntil(() => ids.includes(3), 'the application has the new row', 60_000)
+        expect(kind === 'stream' ? ids : [...new Set(ids)]).toEqual([1, 2, 3])
+      },
+      120_000,
+    )
+  })
 })

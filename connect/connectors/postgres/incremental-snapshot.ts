@@ -169,14 +169,14 @@ export class IncrementalSnapshot {
     }
     // The table's warnings come only with its first chunk.
     const log = { ...this.#context.log, ...(reading.last && { warn: () => {} }) }
-    const scan = await scanOf(session, this.#catalog, { ...this.#context, log }, listed, reading.state)
     const isOneRow = reading.state.filter === ONE_ROW
-    if (scan.key.length === 0) {
-      if (isOneRow) states.endReading(fullName(listed))
-      else states.update(fullName(listed), { read: 'blocking' })
+    const state = isOneRow ? { isRepeat: true } : reading.state
+    const scan = await scanOf(session, this.#catalog, { ...this.#context, log }, listed, state)
+    if (scan.key.length === 0 && !isOneRow) {
+      states.update(fullName(listed), { read: 'blocking' })
       return true
     }
-    reading.last ??= await scan.lastPlace()
+    if (!isOneRow) reading.last ??= await scan.lastPlace()
     const rows = new Map<string, Row>()
     let [chars, place] = [0, '']
     for await (const batch of scan.rows(isOneRow ? 1 : reading.limit, reading.last))

@@ -6,6 +6,7 @@ import { type NameList, nameListOf } from './name-list.ts'
 
 export const OVERRIDES = 'snapshot.select.statement.overrides'
 export const ON_DRIFT = 'drift.handling.mode'
+export const REPEATS_ROW = 'repeat.row.for.new.column'
 const ADJUSTMENTS = ['none', 'avro', 'avro_unicode'] as const
 
 const names = (what: string) =>
@@ -131,6 +132,10 @@ export const SETTINGS = {
   [ON_DRIFT]: setting.choice(['warn', 'repair', 'ignore'], {
     default: 'warn',
     doc: 'What happens when rows change without events; repair reads them again, or else fails (only in brokerkit).',
+  }),
+  [REPEATS_ROW]: setting.boolean({
+    default: false,
+    doc: 'Whether the task writes one row again if no event has a new column yet (only in brokerkit).',
   }),
 
   'message.key.columns': setting.custom(keyColumnsOf, {

@@ -27,6 +27,8 @@ export type TableState = {
   readonly after: string | null
   /** Why a copy may lack values or rows. A snapshot mends that. */
   readonly lacks: string | null
+  /** A new column that no event has yet. */
+  readonly newColumn: string | null
   /** Why a copy may have rows that the table no longer has. No snapshot removes them. */
   readonly stale: string | null
   /** The last request for a snapshot that the task has taken. */
@@ -46,8 +48,8 @@ export type TableState = {
 
 /** Ends a request whose user has emptied the copies. Any other snapshot leaves their stale rows. */
 const EMPTIED = ' emptied'
-/** The filter of a snapshot that only brings the table's new columns into its topic. */
-export const ONE_ROW = 'true /* one row */'
+/** In place of a filter: the snapshot only brings a new column into the topic. After a rollback, 0.5.0 reads no row for it. */
+export const ONE_ROW = 'false /* one row */'
 const WHOLE_TOPIC = { isWhole: true, topicId: null }
 const NOT_READING = { read: null, isRepeat: false, filter: null, after: null }
 const BLANK: TableState = {
@@ -57,6 +59,7 @@ const BLANK: TableState = {
   lsn: 0,
   ...NOT_READING,
   lacks: null,
+  newColumn: null,
   stale: null,
   request: null,
   keyColumns: null,
@@ -150,7 +153,7 @@ export class TableStates {
 
   /** Starts the table's snapshot from its first row. It also covers the rows of a snapshot that is under way. */
   beginReading(table: string, kind: TableState['read'] = null, wanted: string | null = null): void {
-    if (this.get(table)?.filter === ONE_ROW) this.endReading(table)
+    if (this.get(table)?.filter === ONE_ROW) this.update(table, NOT_READING)
     const { read, filter: former } = this.get(table) ?? BLANK
     const filter = read && former !== wanted ? former && wanted && `(${former}) OR (${wanted})` : wanted
     this.update(table, {
@@ -158,7 +161,7 @@ export class TableStates {
       isRepeat: false,
       filter,
       after: null,
-      ...(!filter && { lacks: null }),
+      ...(!filter && { lacks: null, newColumn: null }),
     })
   }
 
@@ -170,7 +173,7 @@ export class TableStates {
   }
 
   endReading(table: string): void {
-    this.update(table, NOT_READING)
+    this.update(table, { ...NOT_READING, ...(this.get(table)?.filter === ONE_ROW && { newColumn: null }) })
   }
 
   takeRequests(): void {
@@ -182,7 +185,7 @@ export class TableStates {
       this.update(table, {
         request,
         // A user who confirms a table has said nothing about its topic.
-        ...(confirms && (state.stale ? { stale: null } : WHOLE_TOPIC)),
+        ...(confirms && ((state.stale ?? state.newColumn) ? { stale: null, newColumn: null } : WHOLE_TOPIC)),
         ...(this.emptied.has(table) && { stale: null, ...WHOLE_TOPIC }),
       })
       if (reads) this.beginReading(table)

@@ -14,7 +14,7 @@ import {
   publicationOf,
 } from './publication.ts'
 import type { Session } from './session.ts'
-import { type Context, isIncluded, ON_DRIFT, type Settings } from './settings.ts'
+import { type Context, isIncluded, ON_DRIFT, REPEATS_ROW, type Settings } from './settings.ts'
 import {
   changedColumns,
   hasOtherKeyFields,
@@ -171,9 +171,11 @@ export class TableWatch {
     if (!listed || !state?.shape) return
     const [table, shape] = [fullName(listed), JSON.parse(state.shape) as Shape]
     const unknown = this.#unknownColumns(relation, lsn)
-    const newest = shape.columns.findLast(({ number }) => number > 0)
-    if (state.filter === ONE_ROW && relation.columns.some(({ name }) => name === newest?.name))
-      states.endReading(table)
+    if (relation.columns.some(({ name }) => name === state.newColumn)) {
+      if (state.filter === ONE_ROW) states.endReading(table)
+      states.update(table, { newColumn: null })
+      this.show()
+    }
     // Until the last look, more changes may have the other name.
     const passed = Math.max(lsn + 1, this.lsn)
     if (table !== fullName(relation)) {
@@ -214,6 +216,9 @@ export class TableWatch {
         `No signal can arrive, because the publication lacks ${signals}. Create that table with a primary key, and publish it.`,
       )
     for (const [table, { columns, key }] of shapes) {
+      const { newColumn, read, lacks } = this.#states.get(fullName(table)) ?? {}
+      if (newColumn && !read && !lacks && settings[ON_DRIFT] !== 'ignore')
+        texts.push(this.#newColumnText(fullName(table), newColumn, key !== null))
       const generated = columns.filter(({ formula }) => formula).map(({ name }) => name)
       if (
         generated.length > 0 &&
@@ -227,6 +232,13 @@ export class TableWatch {
         )
     }
     this.#drift.show(texts)
+  }
+
+  #newColumnText(table: string, column: string, hasKey: boolean): string {
+    const cure = hasKey
+      ? ` To bring each new column into its topic at once, set ${REPEATS_ROW}=true. That writes one row again. Only stream(topic, captured()) of a release after 0.5.0 leaves it out, so upgrade such applications first.`
+      : ''
+    return `${table} has the new column ${column}, and no event has it yet. Until the next change of a row, copies lack the column, and captured() reads it as undefined instead of null. If nothing uses it before then, no action is needed: ${this.#drift.confirmAdvice([table])}${cure}`
   }
 
   /** Without a list of tables, people choose the tables with their publication. */
@@ -284,6 +296,10 @@ export class TableWatch {
       const [table, state] = [fullName(listed), states.get(fullName(listed))]
       if (state?.oid === listed.oid && state.shape) await this.#compareShapes(table, shape, look.lsn)
       else if (listed.published) this.#takeNew(listed, shape, look)
+      // Readers learn of a new column from the newest event. Earlier releases of Streams would count the row twice.
+      const { newColumn, read } = states.get(table) ?? {}
+      if (newColumn && !read && shape.key && this.#context.settings[REPEATS_ROW])
+        states.update(table, { read: 'incremental', isRepeat: true, filter: ONE_ROW, lsn: look.lsn })
     }
     for (const [table, { oid }] of states.all()) {
       const listed = this.listed(oid)
@@ -345,6 +361,7 @@ export class TableWatch {
         : []
     this.#states.update(table, { shape })
     if (!now.membership) return
+    this.#noteNewColumn(table, before, now)
     const [stale, columns] = [whyStale(before, now), changedColumns(before, now)]
     if (stale) this.#drift.stale(table, stale, lsn)
     // An earlier release has not stored the format of the keys, so the next record cannot show that it has changed.
@@ -372,10 +389,13 @@ export class TableWatch {
       this.#states.beginReading(table, null, partitions.filter)
     else if (partitions?.isAttached)
       this.#drift.lacks(table, 'has got the rows of an attached partition', lsn)
-    // Readers learn of a new column from the newest event. A change that arrives first makes this needless.
-    const hasGrown = now.columns.some(({ number }) => number > before.width)
-    if (hasGrown && settings[ON_DRIFT] === 'repair' && !this.#states.get(table)!.read)
-      this.#states.update(table, { read: 'incremental', isRepeat: true, filter: ONE_ROW, lsn })
+  }
+
+  #noteNewColumn(table: string, before: Shape, now: Shape): void {
+    const { newColumn, read, filter, hasOwnTopic } = this.#states.get(table)!
+    const hasNoRecords = now.key && hasOwnTopic === null && !this.#states.isInherited(table)
+    const newest = now.columns.findLast(({ name, number }) => number > before.width || name === newColumn)
+    if (!hasNoRecords && (!read || filter)) this.#states.update(table, { newColumn: newest?.name ?? null })
   }
 
   get #takesSnapshots(): boolean {

@@ -137,13 +137,30 @@ export function driftCases(serverOf: () => PostgresServer): void {
       ['', ['c 2,6', 'r 1,5,null']],
       ['INSERT INTO t VALUES (3, 7)', ['c 2,6', 'c 3,7,null']],
     ])('one event brings a new nullable column into the topic: %s', async (sql, events) => {
-      const task = await after(`INSERT INTO t VALUES (2, 6); ALTER TABLE t ADD gone date; ${sql}`, REPAIR)
+      const task = await after(`INSERT INTO t VALUES (2, 6); ALTER TABLE t ADD gone date; ${sql}`, {
+        ...REPAIR,
+        'repeat.row.for.new.column': 'true',
+      })
       await task.take(2)
       await db.query('INSERT INTO t VALUES (9, 9)')
       expect((await task.until(() => task.events.includes('c 9,9,null'))).events).toEqual([
         ...events,
         'c 9,9,null',
       ])
+    })
+
+    test.each([
+      ['DROP CONSTRAINT t_pkey, REPLICA IDENTITY FULL', 'INSERT INTO t VALUES (2)'],
+      ['REPLICA IDENTITY DEFAULT', 'ALTER TABLE t DROP gone'],
+    ])('a column without an event causes a warning (%s), until %s', async (setup, sql) => {
+      await db.query(`ALTER TABLE t ${setup}`)
+      const more = { 'repeat.row.for.new.column': String(setup.includes('pkey')) }
+      const task = await (await after('ALTER TABLE t ADD gone date', more)).streaming()
+      expect(flagsOf(task)).toContain('public.t has the new column gone')
+      expect(flagsOf(task)).not.toContain(setup.includes('pkey') ? 'repeat.row' : 'emptied')
+      await db.query(sql)
+      await task.until(() => flagsOf(task) === '')
+      expect(task.events.join()).not.toContain('r 1')
     })
 
     test('a harmless reason does not hide another one', async () => {

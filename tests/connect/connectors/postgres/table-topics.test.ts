@@ -265,11 +265,20 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     120_000,
   )
 
+  test('a confirmation ends the warning of a new column, and writes no row', async () => {
+    await start()
+    await db.query('ALTER TABLE t ADD gone date')
+    await confirm('has the new column gone')
+    await waitUntil(async () => !/warnings/.test(await status()), 'the status is clean', PATIENCE_MS)
+    await expectToContinue(2)
+    expect(await scene.values(topic)).toHaveLength(2)
+  }, 120_000)
+
   test('confirmations of a dropped partition and a moved topic outlast a rollback, and cover no later loss', async () => {
     await db.query(PARTITIONED)
     const worker = await scene.worker('distributed')
     rest = worker.rest
-    await rest.put(name, keysOf(ONLY_T))
+    await rest.put(name, keysOf({ ...ONLY_T, 'repeat.row.for.new.column': 'true' }))
     await scene.values(topic, 1)
     await db.query('DROP TABLE t0')
     await confirm('has lost a partition .t0.')
