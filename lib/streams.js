@@ -1059,7 +1059,7 @@ function withAllColumns(newest, next, isStream) {
     const forward = next(context);
     const filled = /* @__PURE__ */ new Map();
     return (record) => {
-      if (has(record, SUPERSEDED)) return;
+      if (!isStream && has(record, SUPERSEDED)) return;
       const [row, { topic, partition, offset }] = [record.value, context.place()];
       const { last = [], absent = {} } = newest.get(topic) ?? {};
       const isEarlier = !last.some((one) => one.partition === partition && one.offset < offset);
@@ -1097,6 +1097,10 @@ function withoutRepeats(topics, keys) {
     }
     return (record) => {
       const { topic } = context.place();
+      if (has(record, SUPERSEDED))
+        return warn(
+          `leaves out an update in topic ${topic}, because the row was deleted or migrated before the connector could read its large values. To get each update, give the table REPLICA IDENTITY FULL.`
+        );
       ownChecks[topics.indexOf(topic)](record);
       const [read2, isRepeat] = [snapshotRows.get(record.value), has(record, REPEATED)];
       const isExact = keys !== void 0 && record.key !== null;

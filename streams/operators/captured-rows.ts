@@ -23,7 +23,7 @@ export function withAllColumns(newest: Newest, next: Operator, isStream: boolean
     /** The columns that were filled in, by topic and column. An entry becomes false after its warning. */
     const filled = new Map<string, boolean>()
     return (record) => {
-      if (has(record, SUPERSEDED)) return
+      if (!isStream && has(record, SUPERSEDED)) return
       const [row, { topic, partition, offset }] = [record.value as Fields | null, context.place()!]
       const { last = [], absent = {} } = newest.get(topic) ?? {}
       // A later row lacks a column only because it was dropped.
@@ -66,6 +66,10 @@ export function withoutRepeats(topics: readonly string[], keys: Layout | undefin
     }
     return (record) => {
       const { topic } = context.place()!
+      if (has(record, SUPERSEDED))
+        return warn(
+          `leaves out an update in topic ${topic}, because the row was deleted or migrated before the connector could read its large values. To get each update, give the table REPLICA IDENTITY FULL.`,
+        )
       ownChecks[topics.indexOf(topic)]!(record)
       const [read, isRepeat] = [snapshotRows.get(record.value as Fields), has(record, REPEATED)]
       const isExact = keys !== undefined && record.key !== null

@@ -136,12 +136,10 @@ export class Stream {
       const records = changes.recordsOf(message, progress.boundary)
       if ('oid' in message) this.#checkKey(message, records, isNew)
       if (!isNew) continue
-      if (
-        'oid' in message &&
-        records.length > 0 &&
-        this.#unsent.isPartial(message, changes.tableOf(message.oid)!)
-      )
-        this.#parts.topics.markPartial(records.at(-1)!)
+      if ('oid' in message && records.length > 0) {
+        const table = changes.tableOf(message.oid)!
+        if (this.#unsent.isPartial(message, table)) this.#parts.topics.markPartial(records.at(-1)!, table)
+      }
       for (const record of records)
         this.#items.push(Object.assign(record, { partition, offset: progress.offset }))
       if (message.kind === 'TRUNCATE') await this.#truncate(message.oids)

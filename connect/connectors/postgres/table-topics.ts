@@ -6,7 +6,7 @@ import { CaptureError } from './advice.ts'
 import type { Catalog, ListedTable } from './catalog.ts'
 import type { Drift } from './drift.ts'
 import { Events, flagHeader } from './events.ts'
-import { fullName, type TableName, topicOf } from './names.ts'
+import { fullName, sqlName, type TableName, topicOf } from './names.ts'
 import { type Context, ON_DRIFT } from './settings.ts'
 import type { TableStates } from './table-states.ts'
 import { Table } from './table.ts'
@@ -33,7 +33,7 @@ export class TableTopics {
   readonly #created = new Set<string>()
   /** Each version of a table has its own schema object. */
   readonly #checked = new WeakSet<Schema>()
-  readonly #partial = new WeakSet<SourceRecord>()
+  readonly #partial = new WeakMap<SourceRecord, TableName>()
   #dueMs = 0
 
   constructor(context: Context, states: TableStates, drift: Drift) {
@@ -52,10 +52,10 @@ export class TableTopics {
   }
 
   /** The event has a placeholder, because the row is gone by now, or will be read again. */
-  markPartial(record: SourceRecord): void {
+  markPartial(record: SourceRecord, table: TableName): void {
     Object.assign(record, { headers: [flagHeader(SUPERSEDED), ...(record.headers ?? [])] })
     // A reader of the transactions' topic waits for each event that is counted there.
-    if (!this.#context.settings['provide.transaction.metadata']) this.#partial.add(record)
+    if (!this.#context.settings['provide.transaction.metadata']) this.#partial.set(record, table)
   }
 
   /** Checks the keys of a batch, and leaves out what a compacted topic must not get. */
@@ -138,7 +138,14 @@ export class TableTopics {
     if (table === undefined) return true
     // Kafka would refuse the record each time.
     if (record.key === null) this.#stale(table, 'has changes without a key (first give it a primary key)')
-    return record.key !== null && !this.#partial.has(record)
+    // A placeholder would stop the applications of 0.5.0.
+    const partial = this.#partial.get(record)
+    if (partial)
+      this.#context.reportLoss(
+        `update of ${table}`,
+        `The topic ${record.topic} lacks an update of ${table}, because the row was deleted or migrated before the task could read its large values. Copies of the table are right, but a reader that needs each change has missed one. To prevent that, run this for the table and for any partition of it: ALTER TABLE ${sqlName(partial)} REPLICA IDENTITY FULL.`,
+      )
+    return record.key !== null && !partial
   }
 
   #compare(

@@ -155,10 +155,14 @@ test('a table keeps its stored value for a placeholder', () => {
 })
 
 test('a stream leaves out a placeholder only if the connector says that another event follows', () => {
-  const driver = drive((b) => b.stream('in', captured()).to('out'))
+  const warnings: string[] = []
+  const driver = drive((b) => b.stream('in', captured()).to('out'), {
+    onWarning: (one) => warnings.push(one),
+  })
   const row = { body: String(UNAVAILABLE) }
   driver.input('in').pipe(row, { key: 1, headers: { '__brokerkit.superseded': 'true' } })
   expect(driver.output('out').readAll()).toEqual([])
+  expect(warnings).toEqual([expect.stringMatching(/leaves out an update.*REPLICA IDENTITY FULL/)])
   expect(() => driver.input('in').pipe(row, { key: 1 })).toThrow('Column body has')
 })
 
