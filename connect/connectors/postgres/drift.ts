@@ -6,6 +6,8 @@ import type { TableState, TableStates } from './table-states.ts'
 const MAX_NAMED_TABLES = 10
 /** Between the reasons why a table is stale. */
 export const AND = ', and '
+/** Each dropped partition adds a reason, and a long text would lose its advice. */
+const MAX_DOUBTS = 5
 
 export class Drift {
   readonly #context: Context
@@ -20,8 +22,9 @@ export class Drift {
     this.#states = states
     this.#mode = context.settings[ON_DRIFT]
     // The mode may have changed.
-    for (const [table, { lacks, stale }] of states.all())
-      if (this.#mode === 'ignore' && (lacks ?? stale)) states.update(table, { lacks: null, stale: null })
+    for (const [table, { lacks, stale, doubt }] of states.all())
+      if (this.#mode === 'ignore' && (lacks ?? stale ?? doubt))
+        states.update(table, { lacks: null, stale: null, doubt: null })
       else if (this.#mode === 'repair' && lacks) states.beginReading(table)
   }
 
@@ -34,22 +37,30 @@ export class Drift {
 
   /** A copy may have rows that the table no longer has. */
   stale(table: string, why: string, lsn: number): void {
-    // A user must see each reason that they confirm.
-    const reasons = new Set([...why.split(AND), ...(this.#note(table, why, lsn).stale?.split(AND) ?? [])])
-    if (this.#mode !== 'ignore') this.#states.update(table, { stale: [...reasons].join(AND) })
+    const stale = reasonsOf(why, this.#note(table, why, lsn).stale).join(AND)
+    if (this.#mode !== 'ignore') this.#states.update(table, { stale })
+  }
+
+  /** Like `stale`, but the task goes on. */
+  doubt(table: string, why: string, lsn: number): void {
+    const reasons = reasonsOf(why, this.#note(table, why, lsn).doubt)
+    if (reasons.length > MAX_DOUBTS) reasons.splice(MAX_DOUBTS, Infinity, 'has had earlier such changes')
+    if (this.#mode !== 'ignore') this.#states.update(table, { doubt: reasons.join(AND) })
   }
 
   /** Shows the drift of all tables in the task's status. `others` are problems that last until the user changes something. */
   show(others = this.#others): void {
     this.#others = others
     if (this.#mode === 'ignore') return
-    const texts = this.#states.all().flatMap(([table, { oid, lacks, stale }]) => {
-      if (oid === 0 || this.#mode === 'repair') return []
-      if (stale) return this.#staleText([table], stale)
-      return lacks
-        ? `${table} ${lacks}, and no event shows that. To read it again, ${this.command([table])} With ${ON_DRIFT}=repair, the task does that itself.`
-        : []
-    })
+    const shown = this.#states
+      .all()
+      .filter(([, { oid, stale }]) => oid && !(stale && this.#mode === 'repair'))
+    const texts = this.#staleTexts(shown)
+    for (const [table, { lacks, stale }] of shown)
+      if (lacks && !stale)
+        texts.push(
+          `${table} ${lacks}, and no event shows that. To read it again, ${this.command([table])} With ${ON_DRIFT}=repair, the task does that itself.`,
+        )
     texts.push(...others)
     for (const text of new Set(this.#flagged).difference(new Set(texts))) this.#context.flag(text, undefined)
     for (const text of (this.#flagged = texts)) this.#context.flag(text, text)
@@ -57,12 +68,8 @@ export class Drift {
 
   /** It fails only when the earlier changes are written. They would otherwise fill the emptied copy again. */
   failIfStale(boundary: number): void {
-    const due = this.dueAt(boundary)
-    const why = due[0]?.[1].stale
-    const tables = due.filter(([, { stale }]) => stale === why).map(([table]) => table)
-    // `*` would also confirm or empty the tables that have another reason, or none.
-    const areAll = tables.length === this.#states.all().filter(([, { oid }]) => oid).length
-    if (why) throw new CaptureError(this.#staleText(areAll ? tables : tables.slice(0, MAX_NAMED_TABLES), why))
+    const [text] = this.#staleTexts(this.dueAt(boundary))
+    if (text) throw new CaptureError(text)
   }
 
   /** The tables that fail the task at this place in the WAL. */
@@ -80,6 +87,18 @@ export class Drift {
     const state = this.#states.get(table)!
     this.#states.update(table, { lsn: Math.max(lsn, state.lsn) })
     return state
+  }
+
+  /** Tables with the same reasons share a text. A user must see each reason that they confirm. */
+  #staleTexts(states: readonly (readonly [table: string, state: TableState])[]): string[] {
+    const groups = Map.groupBy(states, ([, { stale, doubt }]) => reasonsOf(stale, doubt).join(AND))
+    groups.delete('')
+    return Array.from(groups, ([why, group]) => {
+      const tables = group.map(([table]) => table)
+      // `*` would also confirm or empty the tables that have another reason, or none.
+      const areAll = tables.length === this.#states.all().filter(([, { oid }]) => oid).length
+      return this.#staleText(areAll ? tables : tables.slice(0, MAX_NAMED_TABLES), why)
+    })
   }
 
   #staleText(tables: readonly string[], why: string): string {
@@ -109,5 +128,9 @@ export class Drift {
     return `call POST /connectors/${encodeURIComponent(this.#context.connector)}/${action}?${query}`
   }
 }
+
+const reasonsOf = (...texts: (string | null)[]): string[] => [
+  ...new Set(texts.flatMap((text) => text?.split(AND) ?? [])),
+]
 
 const word = (text: string): string => (/^[\w.-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`)

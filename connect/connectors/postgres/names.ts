@@ -14,8 +14,8 @@ export const sqlName = ({ schema, name }: TableName): string =>
   `${escapeIdentifier(schema)}.${escapeIdentifier(name)}`
 
 export function isCaptured(settings: Settings, table: TableName): boolean {
-  // That table belongs to PostGIS.
-  if (table.name === 'spatial_ref_sys') return false
+  // These tables belong to PostGIS and to pg_repack.
+  if (table.name === 'spatial_ref_sys' || /^repack\.(log|table)_\d+$/.test(fullName(table))) return false
   return isIncluded(settings, 'schema', table.schema) && isIncluded(settings, 'table', fullName(table))
 }
 

@@ -17,8 +17,6 @@ export interface ColumnShape {
   readonly form?: string
   /** Each ALTER of the column changes it. */
   readonly version?: string
-  /** The sequence of an identity column. A change of it explains an ALTER that changes no value. Releases up to 0.5 have not stored it. */
-  readonly identity?: string
   /** Older rows got its default when the column was added. */
   readonly isFilled?: true
   /** For a generated column: changes with its expression, and when the task begins to read it. */
@@ -30,6 +28,8 @@ export interface ColumnShape {
 export interface Shape {
   /** Changes when the table leaves its publication, even for a moment. Empty if the table is not published. */
   readonly membership: string
+  /** The major version of Postgres. Releases up to 0.5 have not stored it. */
+  readonly major?: number
   readonly key: readonly string[] | null
   /** The highest number that a column has ever had. */
   readonly width: number
@@ -57,7 +57,7 @@ const FORM = `
   SELECT concat_ws(' ', b.typname, $4::jsonb ->> b.typname::text, CASE WHEN b.typname IN ('time', 'timestamp') THEN atttypmod BETWEEN 0 AND 3 END)
   FROM pg_type b WHERE b.oid IN (t.oid, t.typelem, t.typbasetype) AND $4::jsonb ? b.typname::text LIMIT 1`
 const SHAPES = `
-  SELECT c.oid, relnatts AS width, (${rowKeySql('c.oid', 'indisprimary')}) AS key,
+  SELECT c.oid, relnatts AS width, (${rowKeySql('c.oid', 'indisprimary')}) AS key, current_setting('server_version_num')::int / 10000 AS major,
     (SELECT r.oid FROM pg_publication_rel r WHERE prpubid = $2
       AND prrelid = ANY(c.oid || ARRAY(SELECT relid::oid FROM pg_partition_ancestors(c.oid))) ORDER BY prrelid <> c.oid, r.oid LIMIT 1) AS membership,
     (SELECT coalesce(jsonb_object_agg(part.oid, part.relfilenode), '{}') FROM pg_class part WHERE part.relkind = 'r' AND part.oid = ANY(tree)) AS files,
@@ -66,8 +66,6 @@ const SHAPES = `
     (SELECT coalesce(jsonb_agg(jsonb_strip_nulls(jsonb_build_object(
         'name', attname, 'number', attnum, 'type', typname, 'version', a.xmin::text,
         'form', (${FORM}),
-        'identity', concat(CASE WHEN attidentity <> '' THEN
-          (SELECT max(objid) FROM pg_depend WHERE (refclassid, refobjid, refobjsubid, deptype) = ('pg_class'::regclass, attrelid, attnum, 'i')) END),
         'isFilled', (SELECT bool_or(true) FROM pg_attribute own WHERE own.attrelid = ANY(tree) AND own.attname = a.attname AND own.atthasmissing),
         'formula', (SELECT d.oid || ' ' || $3 FROM pg_attrdef d WHERE attgenerated <> '' AND (adrelid, adnum) = (attrelid, attnum)),
         'labels', CASE WHEN t.oid >= ${FIRST_USER_OID} THEN (${LABELS}) END
@@ -153,61 +151,73 @@ export function changedColumns(before: Shape, now: Shape): string[] {
   return now.columns.filter(hasChanged).map(({ name }) => name)
 }
 
-/** Says why rows may have gone without events. The words follow the name of the table. */
+/** pg_upgrade gives these entries of the catalog new ids. */
+export function afterUpgrade(before: Shape, now: Shape): Shape {
+  if ((before.major ?? now.major) === now.major || !before.membership || !now.membership) return before
+  const columns = before.columns.map((old) => {
+    const { formula } = now.columns.find(({ number }) => number === old.number) ?? {}
+    return old.formula && formula ? { ...old, formula } : old
+  })
+  return { ...before, membership: now.membership, links: now.links, columns }
+}
+
+/** Says how events were missed, or why keys differ. The words follow the name of the table. */
 export function whyStale(before: Shape, now: Shape): string | undefined {
   const reasons: string[] = []
   if (before.membership !== now.membership)
     reasons.push(
       'was missing from the publication for a while, got another filter there, or went through pg_upgrade',
     )
-  const lost = Object.keys(before.files).flatMap((oid) => (now.files[oid] ? [] : oid))
-  if (lost.length > 0) reasons.push(`has lost a partition (${namesOf(lost, before)})`)
-  else if (Object.entries(before.links ?? {}).some(([oid, link]) => now.links?.[oid] !== link))
+  if (Object.entries(before.links ?? {}).some(([oid, link]) => (now.links?.[oid] ?? link) !== link))
     reasons.push('has a partition that was detached for a while')
-  const [files, changed] = [rewritten(before, now), changedColumns(before, now)]
+  const numbersOf = ({ key, columns }: Shape): string =>
+    String(key?.map((name) => columns.find((one) => one.name === name)?.number))
+  if (before.key && numbersOf(before) !== numbersOf(now)) reasons.push('has another key now')
+  else if (changedKeys(before, now).some(([old, { labels }]) => String(old?.labels) !== String(labels)))
+    reasons.push('may have other values in its key after a change of their type')
+  return reasons.join(AND) || undefined
+}
+
+/** Like `whyStale`, for what harmless maintenance causes too. */
+export function whyDoubtful(before: Shape, now: Shape): string | undefined {
+  const reasons: string[] = []
+  if ((before.major ?? now.major) !== now.major) reasons.push('went through pg_upgrade')
+  const lost = Object.keys(before.files).filter((oid) => !now.files[oid])
+  if (lost.length > 0) reasons.push(`has lost a partition (${namesOf(lost, before)})`)
+  const files = rewritten(before, now)
   // Postgres does not send the TRUNCATE of a partition under the name of its parent. A migration rewrites all partitions.
   if (
     before.links &&
     files.length > 0 &&
-    (changed.length === 0 || files.length < Object.keys(before.files).length)
+    (changedColumns(before, now).length === 0 || files.length < Object.keys(before.files).length)
   )
     reasons.push(
       `has a partition that was truncated, or rewritten as by VACUUM FULL or pg_repack (${namesOf(files, before)})`,
     )
-  const numbersOf = ({ key, columns }: Shape): string =>
-    String(key?.map((name) => columns.find((one) => one.name === name)?.number))
-  if (before.key && numbersOf(before) !== numbersOf(now)) return [...reasons, 'has another key now'].join(AND)
-  const hasOtherValues = (column: ColumnShape): boolean => {
-    const { number, type, labels } = column
-    const old = before.columns.find((one) => one.number === number)
-    const isWiderInteger =
-      old?.type !== type && [old?.type, type].every((one) => /^int[248]$/.test(one ?? ''))
-    return (
-      (files.length > 0 && !isWiderInteger && !isRedefined(column, before)) ||
-      String(old?.labels) !== String(labels)
-    )
-  }
-  const keys = now.columns.filter(({ name }) => now.key?.includes(name) && changed.includes(name))
-  if (before.key && keys.some(hasOtherValues))
-    reasons.push('may have other values in its key after a migration')
+  if (doubtfulKeys(before, now).length > 0)
+    reasons.push('may have other values in its key after a migration with USING')
   return reasons.join(AND) || undefined
+}
+
+/** The key's columns that were altered beside a rewrite. No snapshot helps: they have the same values, or the copies have stale rows. */
+export function doubtfulKeys(before: Shape, now: Shape): string[] {
+  const keys = rewritten(before, now).length > 0 ? changedKeys(before, now) : []
+  return keys.flatMap(([old, { name, type }]) =>
+    old?.type !== type && [old?.type, type].every((one) => /^int[248]$/.test(one ?? '')) ? [] : name,
+  )
+}
+
+function changedKeys(before: Shape, now: Shape): (readonly [old: ColumnShape | undefined, ColumnShape])[] {
+  const changed = before.key ? changedColumns(before, now) : []
+  return now.columns
+    .filter(({ name }) => now.key?.includes(name) && changed.includes(name))
+    .map((column) => [before.columns.find(({ number }) => number === column.number), column])
 }
 
 /** A user who confirms the loss of one partition must see that of another. */
 function namesOf(oids: readonly string[], { names }: Shape): string {
   const shown = oids.slice(0, MAX_NAMED).map((oid) => names?.[oid] ?? `oid ${oid}`)
   return shown.join(', ') + (oids.length > MAX_NAMED ? ` and ${oids.length - MAX_NAMED} more` : '')
-}
-
-/** Whether the table was rewritten beside a new identity of its key. Another statement may also have changed the key's values. */
-export function hasRedefinedKey(before: Shape, now: Shape): boolean {
-  const keys = now.columns.filter(({ name }) => now.key?.includes(name))
-  return rewritten(before, now).length > 0 && keys.some((column) => isRedefined(column, before))
-}
-
-function isRedefined({ number, type, identity }: ColumnShape, before: Shape): boolean {
-  const old = before.columns.find((one) => one.number === number)
-  return old?.type === type && (old?.identity ?? identity) !== identity
 }
 
 /** Whether a column of the key was altered, which may have changed its name, type or default. */

@@ -31,6 +31,8 @@ export type TableState = {
   readonly newColumn: string | null
   /** Why a copy may have rows that the table no longer has. No snapshot removes them. */
   readonly stale: string | null
+  /** Like `stale`, but only a suspicion, so it never fails the task. */
+  readonly doubt: string | null
   /** The last request for a snapshot that the task has taken. */
   readonly request: Flat[string]
   /** The columns of its key as the task first saw them, as JSON. */
@@ -51,6 +53,7 @@ const EMPTIED = ' emptied'
 /** In place of a filter: the snapshot only brings a new column into the topic. After a rollback, 0.5.0 reads no row for it. */
 export const ONE_ROW = 'false /* one row */'
 const WHOLE_TOPIC = { isWhole: true, topicId: null }
+const CONFIRMED = { stale: null, doubt: null, newColumn: null }
 const NOT_READING = { read: null, isRepeat: false, filter: null, after: null }
 const BLANK: TableState = {
   oid: 0,
@@ -61,6 +64,7 @@ const BLANK: TableState = {
   lacks: null,
   newColumn: null,
   stale: null,
+  doubt: null,
   request: null,
   keyColumns: null,
   keyFormat: null,
@@ -185,8 +189,8 @@ export class TableStates {
       this.update(table, {
         request,
         // A user who confirms a table has said nothing about its topic.
-        ...(confirms && ((state.stale ?? state.newColumn) ? { stale: null, newColumn: null } : WHOLE_TOPIC)),
-        ...(this.emptied.has(table) && { stale: null, ...WHOLE_TOPIC }),
+        ...(confirms && ((state.stale ?? state.doubt ?? state.newColumn) ? CONFIRMED : WHOLE_TOPIC)),
+        ...(this.emptied.has(table) && { ...CONFIRMED, ...WHOLE_TOPIC }),
       })
       if (reads) this.beginReading(table)
     }

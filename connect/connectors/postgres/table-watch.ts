@@ -1,7 +1,7 @@
 /** Compares the catalog with the stored states: at the start, by the clock, and when the slot names an unknown table or column. */
 import { CaptureError } from './advice.ts'
 import { allTables, type ListedTable, withoutDoubles } from './catalog.ts'
-import type { Drift } from './drift.ts'
+import { AND, type Drift } from './drift.ts'
 import { HiddenColumns } from './hidden-columns.ts'
 import { fullName, isCaptured, isSignalTable, topicOf } from './names.ts'
 import type { Relation } from './pgoutput.ts'
@@ -16,12 +16,14 @@ import {
 import type { Session } from './session.ts'
 import { type Context, isIncluded, ON_DRIFT, REPEATS_ROW, type Settings } from './settings.ts'
 import {
+  afterUpgrade,
   changedColumns,
+  doubtfulKeys,
   hasOtherKeyFields,
-  hasRedefinedKey,
   rewritten,
   type Shape,
   shapesOf,
+  whyDoubtful,
   whyStale,
   withFormerColumns,
 } from './shapes.ts'
@@ -341,7 +343,10 @@ export class TableWatch {
     if (former) return `has the topic that ${former[0]} had`
     // A renamed table may have had events under its new name, and then a gap.
     const renamed = all.find(([, state]) => state.oid === oid && state.shape)
-    return renamed && whyStale(JSON.parse(renamed[1].shape) as Shape, now)
+    const before = renamed && (JSON.parse(renamed[1].shape) as Shape)
+    return (
+      before && ([whyStale(before, now), whyDoubtful(before, now)].filter(Boolean).join(AND) || undefined)
+    )
   }
 
   #passOids({ all }: Look): void {
@@ -349,9 +354,9 @@ export class TableWatch {
   }
 
   async #compareShapes(table: string, now: Shape, lsn: number): Promise<void> {
-    const { settings, log, reportLoss } = this.#context
+    const { settings, log } = this.#context
     const { shape: stored, stale: wasStale, keyColumns } = this.#states.get(table)!
-    const before = JSON.parse(stored) as Shape
+    const before = afterUpgrade(JSON.parse(stored) as Shape, now)
     const shape = JSON.stringify(withFormerColumns(before, now, lsn))
     if (shape === stored) return
     const joined = Object.keys(now.files).filter((oid) => !before.files[oid])
@@ -362,7 +367,9 @@ export class TableWatch {
     this.#states.update(table, { shape })
     if (!now.membership) return
     this.#noteNewColumn(table, before, now)
-    const [stale, columns] = [whyStale(before, now), changedColumns(before, now)]
+    const [stale, doubt, keys] = [whyStale(before, now), whyDoubtful(before, now), doubtfulKeys(before, now)]
+    const columns = changedColumns(before, now).filter((name) => !keys.includes(name))
+    if (doubt) this.#drift.doubt(table, doubt, lsn)
     if (stale) this.#drift.stale(table, stale, lsn)
     // An earlier release has not stored the format of the keys, so the next record cannot show that it has changed.
     else if (keyColumns === null && this.#states.isInherited(table) && hasOtherKeyFields(before, now))
@@ -370,13 +377,13 @@ export class TableWatch {
     // Any other publication keeps a table from becoming unlogged.
     const mayHaveBeenUnlogged =
       this.#last.publication.hasAll && columns.length === 0 && rewritten(before, now).length > 0
-    if ((mayHaveBeenUnlogged || hasRedefinedKey(before, now)) && !stale && !wasStale) {
-      const doubt = mayHaveBeenUnlogged
-        ? 'After VACUUM FULL or pg_repack, nothing is wrong. Only if rows changed while it was UNLOGGED'
-        : 'Its key has a new identity, which does no harm. Only if a USING clause has also changed the values of the key'
-      const text = `${table} was rewritten. ${doubt}, ${this.#drift.rebuildAdvice([table])}`
-      if (settings[ON_DRIFT] === 'repair') reportLoss(table, text)
-      else if (settings[ON_DRIFT] === 'warn') log.warn(text)
+    if (mayHaveBeenUnlogged && !stale && !wasStale && !doubt) {
+      const why = 'was UNLOGGED for a while, or rewritten as by VACUUM FULL or pg_repack'
+      if (settings[ON_DRIFT] === 'repair') this.#drift.doubt(table, why, lsn)
+      else if (settings[ON_DRIFT] === 'warn')
+        log.warn(
+          `${table} ${why}. Only if rows changed while it was UNLOGGED, ${this.#drift.rebuildAdvice([table])}`,
+        )
     }
     // The task continues only after the user has confirmed that no row is missing, or has asked for a snapshot.
     if (before.membership !== now.membership && settings[ON_DRIFT] === 'repair')

@@ -108,7 +108,6 @@ export function driftCases(serverOf: () => PostgresServer): void {
         'was missing from the publication',
       ],
       ['ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (n)', 'has another key'],
-      ['ALTER TABLE t ALTER id TYPE int USING id * 10', 'may have other values in its key'],
       [
         'ALTER TABLE t ALTER n SET NOT NULL, ADD UNIQUE (n); ALTER TABLE t REPLICA IDENTITY USING INDEX t_n_key; DELETE FROM t',
         'has changes without their old key',
@@ -163,6 +162,32 @@ export function driftCases(serverOf: () => PostgresServer): void {
       expect(task.events.join()).not.toContain('r 1')
     })
 
+    test('a failure also shows the suspicions that its confirmation covers', async () => {
+      const task = await after('TRUNCATE t; ALTER TABLE t ALTER id TYPE int USING id * 10', REPAIR)
+      await expect(task.take(9)).rejects.toThrow('was truncated, and may have other values in its key')
+    })
+
+    test('the warning of many lost partitions keeps its length', async () => {
+      await db.query('CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id)')
+      for (let id = 0; id < 9; id += 1)
+        await db.query(`CREATE TABLE p${id} PARTITION OF p FOR VALUES IN (${id})`)
+      const task = await start({ ...REPAIR, 'table.include.list': 'public.p' }).streaming()
+      for (let id = 0; id < 8; id += 1) {
+        await db.query(`DROP TABLE p${id}`)
+        await task.until(() => flagsOf(task).includes(`(p${id})`))
+      }
+      expect(flagsOf(task)).toMatch(/\(p3\), and has had earlier such changes, so/)
+    })
+
+    test('the work tables of pg_repack are not captured, so a second run fails no task', async () => {
+      const run =
+        'CREATE TABLE repack.log_1 (id int PRIMARY KEY); INSERT INTO repack.log_1 VALUES (1); DROP TABLE repack.log_1'
+      const more = { ...REPAIR, 'publication.autocreate.mode': 'all_tables' }
+      const task = await after(`CREATE SCHEMA repack; ${run}; ${run}; INSERT INTO t VALUES (2, 0)`, more)
+      await task.until(() => task.events.includes('c 2,0'))
+      expect([task.events, flagsOf(task)]).toEqual([['c 2,0'], ''])
+    })
+
     test('a harmless reason does not hide another one', async () => {
       const task = await after(`TRUNCATE t; ALTER PUBLICATION ${name} DROP TABLE t`, REPAIR)
       await expect(task.take(9)).rejects.toThrow('was truncated, and was missing from the publication')
@@ -211,6 +236,22 @@ export function driftCases(serverOf: () => PostgresServer): void {
       expect(await next.take(2)).toEqual(['r 1,5', 'r 2,0'])
     })
 
+    test('changes that are older than the publication come by either advice', async () => {
+      const stored = await stop(await start().streaming())
+      await db.query('INSERT INTO t VALUES (2, 0); CREATE PUBLICATION later FOR TABLE t')
+      const more = { 'publication.name': 'later' }
+      const failed = start(more, stored)
+      const [, drop, key, value] = /older than the publication.* with (\w+),.* set (\S+)=(\w+)/.exec(
+        await failed.take(1).then(String, String),
+      )!
+      await stop(failed)
+      const former = start({}, stored)
+      expect(await former.take(1)).toEqual(['c 2,0'])
+      await stop(former)
+      await db.query(`SELECT ${drop}('${name}')`)
+      expect(await start({ ...more, [key!]: value! }, stored).take(2)).toEqual(['r 1,5', 'r 2,0'])
+    })
+
     test('a second task on the slot changes nothing, and a longer list keeps the filters', async () => {
       await db.query(
         `CREATE TABLE u (id int PRIMARY KEY); CREATE PUBLICATION ${name} FOR TABLE t (id) WHERE (id < 9)`,
@@ -232,7 +273,7 @@ export function driftCases(serverOf: () => PostgresServer): void {
       )
       expect(await task.take(2)).toEqual(['c 1', 'r 2'])
       await db.query('DROP TABLE p1')
-      await expect(task.take(3)).rejects.toThrow('public.p has lost a partition')
+      await task.until(() => flagsOf(task).includes('public.p has lost a partition (p1)'))
     })
 
     test.each([

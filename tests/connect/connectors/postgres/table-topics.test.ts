@@ -1,21 +1,26 @@
 /** A captured topic, read from its start, equals its table, or the task says that it does not. */
+import { inspect } from 'node:util'
+
 import type { Client } from 'pg'
 
 import { createAcls } from '../../../../client/admin/acls.ts'
 import {
-  alterConfigs,
   Cluster,
   createPartitions,
   createTopics,
+  deleteRecords,
   deleteTopics,
   EARLIEST,
   listOffsets,
   Producer,
 } from '../../../../client/api.ts'
+import { defineSink } from '../../../../connect/api.ts'
+import type { Position } from '../../../../connect/plugin/data.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
 import { cleanupOf } from '../../../../connect/tasks/topic-cleanup.ts'
 import { needsOf } from '../../../../provision/plan/connect-rights.ts'
 import { aclsOf } from '../../../../provision/users/rights.ts'
+import { runOurs } from '../../../cli/harness/in-process.ts'
 import { newestPostgres } from '../../../setup/newest-postgres.ts'
 import { postgres } from '../../../setup/postgres.ts'
 import { unpackFormerRelease } from '../../../support/former-release.ts'
@@ -32,6 +37,16 @@ import { connectorOf } from './scenario.ts'
 
 const PATIENCE_MS = 60_000
 const scene = new WorkerScene()
+/** The values that the sink `Copy` has got. */
+const copied: string[] = []
+const copy = defineSink({
+  name: 'Copy',
+  open: () => ({
+    needsWholeTopics: true,
+    assigned: async () => [],
+    write: async (records) => void copied.push(...records.map(({ value }) => inspect(value, { depth: 1 }))),
+  }),
+})
 
 await describeWith(postgres, 'the topic of a table', (programs) => {
   let server: PostgresServer
@@ -48,7 +63,9 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
       ...more,
     })
   const start = async (more: Properties = {}, ofWorker: Properties = {}): Promise<void> => {
-    const worker = await scene.worker('standalone', { 'task.restart.backoff.max.ms': '2000', ...ofWorker })
+    const worker = await scene.worker('standalone', { 'task.restart.backoff.max.ms': '2000', ...ofWorker }, [
+      copy,
+    ])
     rest = worker.rest
     output = worker.output
     await rest.put(name, keysOf(more))
@@ -91,12 +108,9 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     })
     await db.query('UPDATE t SET n = 2')
     expect((await scene.values(topic, 2))[1]).toContain('x'.repeat(6000))
-    await db.query('UPDATE t SET n = 3; DELETE FROM t; INSERT INTO t VALUES (2)')
-    expect((await scene.values(topic, 5)).join()).not.toContain('__debezium_unavailable_value')
     expect(await status()).not.toContain('warnings')
     await db.query('TRUNCATE t; INSERT INTO t VALUES (3)')
-    await says('was truncated')
-    await snapshot(true)
+    await follow('was truncated.*?empty the copies')
     await emptied()
     expect(await scene.values(topic, 1)).toEqual([expect.stringContaining('"id":3')])
     await createPartitions(scene.cluster, [{ name: topic, count: 2 }])
@@ -147,27 +161,35 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     await snapshot(true)
     await says('keeps its older records')
     expect(await scene.values(topic, 2)).toHaveLength(2)
-    await alterConfigs(scene.cluster, [
-      {
-        type: 'topic',
-        name: topic,
-        changes: [
-          { name: 'cleanup.policy', operation: 'set', value: 'compact,delete' },
-          { name: 'retention.ms', operation: 'set', value: '-1' },
-        ],
-      },
-    ])
+    const command = /keeps its older records.*?Run (kafka-configs .*?')\./.exec(await status())![1]!
+    expect((await runOurs(command.replace('BROKER', scene.bootstrap))).code).toBe(0)
     await says('may lack rows')
     await snapshot(false)
     await scene.values(topic, 3)
-    await says('may lack rows')
-    await snapshot(true)
+    await follow('may lack rows.*?Otherwise')
     await emptied()
     await waitUntil(
       async () => !/may lack rows|Retention/.test(await status()),
       'the warning ends',
       PATIENCE_MS,
     )
+  }, 120_000)
+
+  test('both cures of a topic with retention end its warning', async () => {
+    await createTopics(scene.cluster, [{ name: topic }])
+    await start()
+    await says('Retention deletes old records')
+    const [, key, value, command, call] =
+      /logs of events, set (\S+)=(\w+).*?Run (kafka-configs .*?')\..*?call POST (\S+)/.exec(await status())!
+    await rest.put(name, keysOf({ [key!]: value! }))
+    await expectToContinue(2)
+    await rest.put(name, keysOf())
+    await says('Retention deletes old records')
+    expect((await runOurs(command!.replace('BROKER', scene.bootstrap))).code).toBe(0)
+    await rest.call('POST', call!)
+    await emptied()
+    expect(await scene.values(topic, 2)).toHaveLength(2)
+    await waitUntil(async () => !/warnings|trace/.test(await status()), 'the status is clean', PATIENCE_MS)
   }, 120_000)
 
   test.each<Properties>([
@@ -199,16 +221,30 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     ).toEqual([false, true, false, false])
   }, 120_000)
 
-  /** Makes the first call that the status advises. */
-  async function confirm(words: string): Promise<void> {
+  test('an update before a delete that a compacted topic misses causes a warning, and its advice keeps the next one', async () => {
+    await start()
+    await db.query(`UPDATE t SET n = 3; DELETE FROM t; INSERT INTO t VALUES (2, 2, repeat('x', 6000))`)
+    expect((await scene.values(topic, 4)).join()).not.toContain('__debezium_unavailable_value')
+    await says('lacks an update of public.t')
+    const text = (await status()).replaceAll('\\"', '"')
+    await db.query(/ALTER TABLE .*? FULL/.exec(text)![0])
+    await rest.call('DELETE', /call DELETE (\S+)/.exec(text)![1]!)
+    await db.query('UPDATE t SET n = 4; DELETE FROM t')
+    expect((await scene.values(topic, 7))[4]).toContain(`"n":4,"body":"${'x'.repeat(6000)}`)
+    await waitUntil(async () => !/warnings|trace/.test(await status()), 'the status is clean', PATIENCE_MS)
+  }, 120_000)
+
+  /** Makes the first call that the status advises after these words. */
+  async function follow(words: string): Promise<void> {
     let call: string | undefined
     await waitUntil(
       async () => (call = new RegExp(`${words}.*?call POST (\\S+)`).exec(await status())?.[1]) !== undefined,
       words,
       PATIENCE_MS,
     )
-    expect((await rest.call('POST', call!)).status).toBe(202)
+    expect((await rest.call('POST', withNames(call!))).status).toBe(202)
   }
+  const withNames = (call: string): string => call.replace('SOURCE', name).replace('SCHEMA.TABLE', 'public.t')
   /** The task delivers a new row, has no warning, and has neither deleted the first row nor written it as a new one. */
   async function expectToContinue(id: number): Promise<void> {
     await db.query(`INSERT INTO t VALUES (${id}, ${id})`)
@@ -222,6 +258,18 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
       ({ value, headers }) => String(value).includes('"n":1,') && headers[0]?.key !== '__brokerkit.repeated',
     )
     expect(firsts.map(({ offset }) => offset)).toEqual([0])
+  }
+  /** Changes arrive before the confirmation too. */
+  async function confirmWhileRunning(words: string): Promise<void> {
+    await says(words)
+    expect(await status()).not.toContain('FAILED')
+    await db.query('INSERT INTO t VALUES (77, 77)')
+    await waitUntil(
+      async () => (await scene.values(topic)).join().includes('"n":77'),
+      'a row arrives',
+      PATIENCE_MS,
+    )
+    await follow(words)
   }
   async function whileStopped(work: () => Promise<unknown>): Promise<void> {
     await rest.call('PUT', `/connectors/${name}/stop`)
@@ -241,7 +289,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     ],
     [
       'ALTER TABLE t ALTER id DROP DEFAULT, ALTER id ADD GENERATED BY DEFAULT AS IDENTITY; VACUUM FULL t',
-      'a new identity',
+      'other values in its key',
       '',
     ],
     ['VACUUM FULL t1', 'pg_repack', PARTITIONED],
@@ -253,13 +301,10 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
       await whileStopped(async () => {
         for (const statement of sql.split(';')) await db.query(statement)
       })
-      if (words !== 'a new identity') await confirm(words)
-      else {
-        await says(words)
-        expect(await status()).not.toContain('FAILED')
-        await rest.call('DELETE', `/connectors/${name}/warnings`)
-      }
+      await confirmWhileRunning(words)
       await expectToContinue(2)
+      // A stream of 0.5.0 would count a repeated row. Only new values are a reason for one.
+      expect(output().includes('incremental snapshot')).toBe(sql.includes('price'))
       expect(output()).not.toContain('Deleted the older records')
     },
     120_000,
@@ -268,11 +313,101 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
   test('a confirmation ends the warning of a new column, and writes no row', async () => {
     await start()
     await db.query('ALTER TABLE t ADD gone date')
-    await confirm('has the new column gone')
+    await follow('has the new column gone')
     await waitUntil(async () => !/warnings/.test(await status()), 'the status is clean', PATIENCE_MS)
     await expectToContinue(2)
     expect(await scene.values(topic)).toHaveLength(2)
   }, 120_000)
+
+  test.each([
+    ['ALTER TABLE t ALTER id TYPE int USING id + 10', 'other values in its key', '', '"id":11'],
+    ['INSERT INTO t VALUES (0); TRUNCATE t1', 'was truncated, or rewritten', PARTITIONED, '"id":0'],
+    ['INSERT INTO t VALUES (0); DROP TABLE t1', 'lost a partition', PARTITIONED, '"id":0'],
+  ])(
+    'the second advice makes the topic right after %s',
+    async (sql, words, setup, row) => {
+      await db.query(setup)
+      await start(ONLY_T)
+      await db.query(sql)
+      await follow(`${words}.*?empty the copies`)
+      await emptied()
+      await waitUntil(async () => !/warnings|trace/.test(await status()), 'the status is clean', PATIENCE_MS)
+      expect(await scene.values(topic, 1)).toEqual([expect.stringContaining(row)])
+    },
+    120_000,
+  )
+
+  test('a failed task continues after its confirmation, and the topic keeps the rows', async () => {
+    await start()
+    await db.query('TRUNCATE t')
+    await follow('was truncated')
+    await expectToContinue(2)
+    expect(output()).not.toContain('Deleted the older records')
+  }, 120_000)
+
+  test.each(['has no offset, but the topic', 'says nothing of the tables', 'was UNLOGGED'])(
+    'the advice of "%s" removes a row that has gone without an event',
+    async (words) => {
+      await db.query('INSERT INTO t VALUES (2, 2)')
+      await start({ 'publication.autocreate.mode': 'all_tables' })
+      await whileStopped(async () => {
+        await db.query('ALTER TABLE t SET UNLOGGED; DELETE FROM t WHERE id = 1; ALTER TABLE t SET LOGGED')
+        const path = `/connectors/${name}/offsets`
+        const { offsets } = (await rest.call<{ offsets: Position[] }>('GET', path)).body
+        const { partition, offset } = offsets.find((one) => 'tables_epoch' in one.offset)!
+        const { tables_epoch: _, ...ofDebezium } = offset
+        if (words.includes('no offset')) await rest.call('DELETE', path)
+        if (words.includes('nothing'))
+          await rest.call('PATCH', path, { offsets: [{ partition, offset: ofDebezium }] })
+      })
+      // The task knows its topic from the first record on.
+      if (!words.includes('UNLOGGED')) await scene.values(topic, 3)
+      await follow(`${words}.*?empty the copies`)
+      await emptied()
+      expect(await scene.values(topic, 1)).toEqual([expect.stringContaining('"id":2')])
+    },
+    120_000,
+  )
+
+  test.each(['Retention or a restore', 'has read .* before', 'was deleted. If it had'])(
+    'a sink gets a missed row by the advice of "%s"',
+    async (words) => {
+      if (words.includes('was deleted')) await db.query('UPDATE t SET n = 22')
+      await start()
+      const sink = `${name}-copy`
+      copied.length = 0
+      await rest.put(sink, {
+        'connector.class': 'Copy',
+        topics: topic,
+        'consumer.override.metadata.max.age.ms': '100',
+      })
+      const hasRead = async () =>
+        JSON.stringify(await rest.call('GET', `/connectors/${sink}/topics`)).includes(topic)
+      await waitUntil(hasRead, 'the sink has read the topic', PATIENCE_MS)
+      // Only a running task sees the deletion itself. This sink then has nothing unread, so its copy is emptied instead.
+      if (words.includes('was deleted')) copied.length = 0
+      else {
+        await rest.call('PUT', `/connectors/${sink}/stop`)
+        await rest.until(sink)
+        await db.query('UPDATE t SET n = 22')
+        await scene.values(topic, 2)
+      }
+      if (words.includes('Retention'))
+        await deleteRecords(scene.cluster, [{ topic, partition: 0, offset: 2 }])
+      else await deleteTopics(scene.cluster, [topic])
+      await rest.call('PUT', `/connectors/${sink}/resume`)
+      const advice = new RegExp(`${words}.*?POST (\\S+)\\)`)
+      await waitUntil(() => advice.test(output()), 'the sink warns', PATIENCE_MS)
+      await rest.call('POST', withNames(advice.exec(output())![1]!))
+      await waitUntil(
+        () => copied.some((value) => value.includes('n: 22')),
+        'the sink has the row',
+        PATIENCE_MS,
+      )
+      expect(output()).not.toContain('Deleted the older records')
+    },
+    120_000,
+  )
 
   test('confirmations of a dropped partition and a moved topic outlast a rollback, and cover no later loss', async () => {
     await db.query(PARTITIONED)
@@ -281,7 +416,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     await rest.put(name, keysOf({ ...ONLY_T, 'repeat.row.for.new.column': 'true' }))
     await scene.values(topic, 1)
     await db.query('DROP TABLE t0')
-    await confirm('has lost a partition .t0.')
+    await confirmWhileRunning('has lost a partition')
     await expectToContinue(2)
     // As after a move, the topic has the same records and another id.
     await whileStopped(async () => {
@@ -292,7 +427,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
       await producer.sendAll(records.map(({ key, value }) => ({ topic, key, value })))
       await producer.close()
     })
-    await confirm('may lack rows')
+    await follow('may lack rows')
     await expectToContinue(3)
     await worker.stop()
     unpackFormerRelease(`${scene.folder}/release`, '0.5.0')
@@ -342,15 +477,19 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
       },
     )
     await says('DescribeConfigs and Delete')
-    await grant()
     await snapshot(true)
+    await says('as an administrator')
+    await grant()
+    await follow('as an administrator')
     await emptied(admin)
-    expect(await status()).not.toContain('keeps its older records')
+    await rest.call('DELETE', /call DELETE (\S+)/.exec(await status())![1]!)
+    await waitUntil(async () => !/warnings|trace/.test(await status()), 'the status is clean', PATIENCE_MS)
     await rest.call('DELETE', `/connectors/${name}`)
   }, 120_000)
 
   test('the advice leads through pg_upgrade without a rebuild', async () => {
     const newest = await newestPostgres.find()
+    await db.query(`${PARTITIONED}; ALTER TABLE t ADD twice int GENERATED ALWAYS AS (2 * n) STORED`)
     await start(ONLY_T)
     await whileStopped(async () => {
       await waitUntil(
@@ -365,8 +504,10 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     const [, sql, key, value] = /run (SELECT .*?) and set (\S+)=(\S+)/.exec(await status())!
     await db.query(sql!)
     await rest.put(name, keysOf({ ...ONLY_T, [key!]: value! }))
-    await confirm('went through pg_upgrade')
+    // Only the major version shows an upgrade.
+    await (newest.available ? confirmWhileRunning : follow)('went through pg_upgrade')
     await expectToContinue(2)
+    if (newest.available) expect(await scene.values(topic)).toHaveLength(3)
     await rest.put(name, keysOf(ONLY_T))
     await expectToContinue(3)
     expect(output()).not.toContain('Deleted the older records')
