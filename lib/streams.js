@@ -714,7 +714,8 @@ function rowDecoder(serde, isSchemaless) {
     if (op === "r")
       snapshotRows.set(row, {
         writtenMs: Number(plain(written)),
-        isIncremental: origin["snapshot"] === "incremental"
+        isIncremental: origin["snapshot"] === "incremental",
+        lsn: Math.trunc(Number(plain(origin["lsn"]))) || 0
       });
     return row;
   };
@@ -1091,6 +1092,7 @@ function withoutRepeats(topics, keys) {
   return (context) => {
     const ownChecks = checks.map((check) => check(context, void 0));
     const wasReading = readingTimeOf(context, topics);
+    const firstLsns = topics.map((topic) => context.mark(`lsn:${hashOf([topic]).slice(0, 5)}`));
     function warn(message) {
       if (!warned.has(message)) context.warn(message);
       warned.add(message);
@@ -1105,14 +1107,16 @@ function withoutRepeats(topics, keys) {
       const [read2, isRepeat] = [snapshotRows.get(record.value), has(record, REPEATED)];
       const isExact = keys !== void 0 && record.key !== null;
       const isKnown = isExact ? noteKey(context, keys, record) : wasReading(read2?.writtenMs ?? 0) && isRepeat;
+      const firstLsn = firstLsns[topics.indexOf(topic)];
+      if (firstLsn.value < 0) firstLsn.value = read2?.lsn ?? 0;
       if (!read2 || !isKnown) context.forward(record);
       if (isRepeat && isKnown)
         warn(
-          `leaves out the rows of topic ${topic} that were read again after a migration, so that none counts twice. If you need their new values, read the topic with table().${isExact ? "" : " If the topic was compacted before the stream had read a row, that row is missing. captured({ store }) prevents that."}`
+          `leaves out the rows of topic ${topic} that were read again after a migration, so that none counts twice. If you need their new values, read the topic with table().${isExact ? "" : " If the topic was compacted before the stream had read a row, that row is missing. To get it, use captured({ store }), and reset the application, which deletes its state."}`
         );
-      else if (!isExact && (isRepeat || read2?.isIncremental))
+      else if (!isExact && read2 && (isRepeat || read2.isIncremental || read2.lsn !== firstLsn.value))
         warn(
-          `passes on a snapshot of topic ${topic}, and cannot tell which rows it has had before. That does no harm to a copy, but a sum may count them twice. A stream that has captured({ store }) from its first record gets each row once.`
+          `passes on a snapshot of topic ${topic}, and cannot tell which rows it has had before. That does no harm to a copy, but a sum may count them twice. To get each row of a table with a key once, use captured({ store }), and reset the application, which deletes its state.`
         );
     };
   };

@@ -66,7 +66,7 @@ export function keyDecoder(
 /** The decoded rows that a snapshot has read, as opposed to those of changes. */
 export const snapshotRows = new WeakMap<
   Fields,
-  { readonly writtenMs: number; readonly isIncremental: boolean }
+  { readonly writtenMs: number; readonly isIncremental: boolean; readonly lsn: number }
 >()
 
 /** The function returns null for a deleted row. */
@@ -93,6 +93,7 @@ export function rowDecoder(
       snapshotRows.set(row, {
         writtenMs: Number(plain(written)),
         isIncremental: origin['snapshot'] === 'incremental',
+        lsn: Math.trunc(Number(plain(origin['lsn']))) || 0,
       })
     return row
   }

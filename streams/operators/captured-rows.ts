@@ -60,6 +60,8 @@ export function withoutRepeats(topics: readonly string[], keys: Layout | undefin
   return (context) => {
     const ownChecks = checks.map((check) => check(context, undefined))
     const wasReading = readingTimeOf(context, topics)
+    /** All rows of one snapshot have the same place in the WAL. These are the places of each topic's first record, or 0 for a change. */
+    const firstLsns = topics.map((topic) => context.mark(`lsn:${hashOf([topic]).slice(0, 5)}`))
     function warn(message: string): void {
       if (!warned.has(message)) context.warn(message)
       warned.add(message)
@@ -74,14 +76,16 @@ export function withoutRepeats(topics: readonly string[], keys: Layout | undefin
       const [read, isRepeat] = [snapshotRows.get(record.value as Fields), has(record, REPEATED)]
       const isExact = keys !== undefined && record.key !== null
       const isKnown = isExact ? noteKey(context, keys, record) : wasReading(read?.writtenMs ?? 0) && isRepeat
+      const firstLsn = firstLsns[topics.indexOf(topic)]!
+      if (firstLsn.value < 0) firstLsn.value = read?.lsn ?? 0
       if (!read || !isKnown) context.forward(record)
       if (isRepeat && isKnown)
         warn(
-          `leaves out the rows of topic ${topic} that were read again after a migration, so that none counts twice. If you need their new values, read the topic with table().${isExact ? '' : ' If the topic was compacted before the stream had read a row, that row is missing. captured({ store }) prevents that.'}`,
+          `leaves out the rows of topic ${topic} that were read again after a migration, so that none counts twice. If you need their new values, read the topic with table().${isExact ? '' : ' If the topic was compacted before the stream had read a row, that row is missing. To get it, use captured({ store }), and reset the application, which deletes its state.'}`,
         )
-      else if (!isExact && (isRepeat || read?.isIncremental))
+      else if (!isExact && read && (isRepeat || read.isIncremental || read.lsn !== firstLsn.value))
         warn(
-          `passes on a snapshot of topic ${topic}, and cannot tell which rows it has had before. That does no harm to a copy, but a sum may count them twice. A stream that has captured({ store }) from its first record gets each row once.`,
+          `passes on a snapshot of topic ${topic}, and cannot tell which rows it has had before. That does no harm to a copy, but a sum may count them twice. To get each row of a table with a key once, use captured({ store }), and reset the application, which deletes its state.`,
         )
     }
   }

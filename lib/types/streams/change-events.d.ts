@@ -8,6 +8,7 @@ export declare function keyDecoder(serde: Serde<unknown> | undefined, isSchemale
 export declare const snapshotRows: WeakMap<Fields, {
     readonly writtenMs: number;
     readonly isIncremental: boolean;
+    readonly lsn: number;
 }>;
 /** The function returns null for a deleted row. */
 export declare function rowDecoder(serde: Serde<unknown> | undefined, isSchemaless: boolean): (bytes: Buffer) => Fields | null;

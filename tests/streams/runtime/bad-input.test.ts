@@ -1,12 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 
-import {
-  alterGroupOffsets,
-  Consumer,
-  createPartitions,
-  deleteRecords,
-  deleteTopics,
-} from '../../../client/api.ts'
+import { Consumer, createPartitions, deleteRecords, deleteTopics } from '../../../client/api.ts'
 import { json, StreamsBuilder, type StreamsConfig, type Topology } from '../../../streams/api.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { Scene } from './scene.ts'
@@ -93,13 +87,15 @@ describe('topics', () => {
     const topic = await scene.topic('table')
     const builder = new StreamsBuilder()
     builder.table(topic, { store: 'table' })
-    const { ended } = await scene.start({}, builder.build())
-    await Promise.all([
-      expect(ended).rejects.toThrow(
-        `has 1 partitions, and needs 2, because the input of store table (${topic}) has that many now`,
-      ),
-      createPartitions(scene.cluster, [{ name: topic, count: 2 }]),
-    ])
+    await scene.write(topic, [{ key: 'k', value: 'v' }])
+    const failure = (await scene.start({}, builder.build())).ended.catch(String)
+    await createPartitions(scene.cluster, [{ name: topic, count: 2 }])
+    expect(await failure).toContain(
+      `has 1 partitions, and needs 2, because the input of store table (${topic}) has that many now`,
+    )
+    await scene.follow((await failure)!)
+    const table = (await scene.start({}, builder.build())).store('table')
+    await waitUntil(() => table.get('k') === 'v', 'the table is built again')
   })
 
   test('an input topic that is made again ends the application, and the next start reads all of it', async () => {
@@ -116,10 +112,9 @@ describe('topics', () => {
   test('a deleted changelog is refused, and after a reset the old file does not count', async () => {
     await count(await scene.tally(1), 'a a')
     await deleteTopics(scene.cluster, internalTopics())
-    expect(await scene.failureOf()).toMatch('was deleted, and it had the state of store counts')
-    await alterGroupOffsets(scene.cluster, scene.name, [
-      { topic: `${scene.name}.lines`, partition: 0, offset: 0 },
-    ])
+    const failure = await scene.failureOf()
+    expect(failure).toMatch('was deleted, and it had the state of store counts')
+    await scene.follow(failure)
     const streams = await scene.start()
     await waitUntil(() => streams.status().processed === 3, 'the line is counted again')
     expect(streams.store('counts').get('a')).toBe(2)

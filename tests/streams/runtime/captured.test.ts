@@ -73,8 +73,13 @@ test('a join by foreign key and a sum work with any partitions and key types, an
 test('a row that lacks a value stops the application, and its advice needs no reset', async () => {
   const topic = await scene.topic('in', 1, WHOLE)
   await scene.write(topic, [change(1, { text: '__debezium_unavailable_value' })])
-  expect(await scene.failureOf({}, copyOf(topic))).toMatch(/Column text .*Start once with onError: 'skip'/)
-  const rows = (await scene.start({ onError: 'skip' }, copyOf(topic))).store<number, { text: string }>('rows')
+  const [, onError] = /Column text .*Start once with onError: '(skip)'/.exec(
+    await scene.failureOf({}, copyOf(topic)),
+  )!
+  const rows = (await scene.start({ onError: onError as 'skip' }, copyOf(topic))).store<
+    number,
+    { text: string }
+  >('rows')
   await scene.write(topic, [change(1, { text: 'read again' })])
   await waitUntil(() => rows.get(1)?.text === 'read again', 'the table has the row')
 })
@@ -107,6 +112,42 @@ async function confirm(topic: string, problem: string, ...ids: number[]): Promis
   expect(scene.warnings).toEqual([])
 }
 
+test('a table keeps its rows after a TRUNCATE, and reads JSON without schemas, by the first advice', async () => {
+  const topic = await scene.topic('in', 1, { 'retention.ms': '-1' })
+  await scene.write(topic, [
+    { key: '{"id":1}', value: '{"op":"c","after":{}}' },
+    { key: null, value: '{"op":"t"}' },
+    { key: '{"id":2}', value: '{"op":"c","after":{}}' },
+  ])
+  const [, option] = /Pass { (\w+): true }/.exec(await scene.failureOf({}, copyOf(topic)))!
+  const topology = built((b) => b.table(topic, captured({ store: 'rows', [option!]: true })))
+  const [, onError] = /was truncated.*?onError: '(skip)'/.exec(await scene.failureOf({}, topology))!
+  const rows = (await scene.start({ onError: onError as 'skip' }, topology)).store('rows')
+  await waitUntil(() => [...rows.all()].length === 2, 'the table has both rows')
+  expect(scene.warnings.join()).toContain('was truncated')
+})
+
+test('the advice of a reset keeps all rows of a compacted topic from then on', async () => {
+  const topic = await scene.topic('in', 1, { 'cleanup.policy': 'compact,delete' })
+  const rows = ['a', 'b'].map((key) => ({ key, value: 'v' }))
+  async function copy(): Promise<void> {
+    await scene.write(topic, rows)
+    const streams = await scene.start(
+      {},
+      built((b) => b.table(topic, { store: 'rows' })),
+    )
+    await waitUntil(() => [...streams.store('rows').all()].length === 2, 'the table has both rows')
+    await streams.close()
+  }
+  await copy()
+  await cut(topic, 1)
+  const { stderr } = await runOurs(resetOf(topic))
+  expect(stderr).toContain('Let its producer write all rows again')
+  await scene.follow(stderr, 'kafka-configs')
+  expect((await runOurs(resetOf(topic))).code).toBe(0)
+  await copy()
+})
+
 test('an emptied topic stops its table, also at the next start, until a reset', async () => {
   const topic = await scene.topic('in', 1, WHOLE)
   await insert(topic, 1, 2)
@@ -115,8 +156,9 @@ test('an emptied topic stops its table, also at the next start, until a reset', 
   await insert(topic, 3)
   const advice = new RegExp(`was emptied.*${resetOf(topic)}$`, 's')
   expect(await failure).toMatch(advice)
-  expect(await scene.failureOf({}, copyOf(topic))).toMatch(advice)
-  expect(await runOurs(resetOf(topic))).toMatchObject({
+  const again = await scene.failureOf({}, copyOf(topic))
+  expect(again).toMatch(advice)
+  expect(await runOurs(/kafka-streams-application-reset .*/.exec(again)![0])).toMatchObject({
     code: 0,
     stderr: expect.stringContaining('empty its output topics'),
   })
@@ -311,11 +353,11 @@ test('the tokens of lasting warnings end them, also if other keys cause them', a
 })
 
 describe('a stream of rows that a migration reads again', () => {
-  const read = (id: number, isRepeat = true) => ({
+  const read = (id: number, isRepeat = true, source: object = { snapshot: 'incremental' }) => ({
     ...change(id, {}),
     value: JSON.stringify({
       schema: {},
-      payload: { op: 'r', after: { id }, ts_ms: Date.now(), source: { snapshot: 'incremental' } },
+      payload: { op: 'r', after: { id }, ts_ms: Date.now(), source },
     }),
     headers: isRepeat ? { '__brokerkit.repeated': 'true' } : {},
   })
@@ -353,6 +395,39 @@ describe('a stream of rows that a migration reads again', () => {
     expect(await (await follow(topic))(3)).toEqual([2, 1, 2, 3])
     expect(scene.warnings).toEqual([expect.stringContaining('may count them twice')])
   })
+
+  const ofSnapshot = (lsn: number, ...ids: number[]) =>
+    ids.map((id) => read(id, false, { snapshot: 'true', lsn }))
+
+  test.each([
+    ['a snapshot without a key for its chunks', () => ofSnapshot(9, 1, 2), 0, 5],
+    ['a requested snapshot or a new partition', () => [read(1, false), read(2, false)], 0, 5],
+    ['a replay after compaction', () => [read(1), read(2)], 1, 4],
+  ])('warns of %s, and counts each row once by its advice', async (_, again, gone, wrong) => {
+    const topic = await scene.topic('in', 1, WHOLE)
+    async function count(options: object, wanted: number): Promise<string[]> {
+      const streams = await scene.start(
+        {},
+        built((b) =>
+          b
+            .stream(topic, captured(options))
+            .groupBy(() => 'all', { name: 'all' })
+            .count('counts'),
+        ),
+      )
+      await waitUntil(() => streams.store('counts').get('all') === wanted, `the count is ${wanted}`)
+      await streams.close()
+      return scene.warnings.splice(0)
+    }
+    await scene.write(topic, ofSnapshot(5, 1, 2))
+    if (gone === 0) expect(await count({}, 2)).toEqual([])
+    await scene.write(topic, again())
+    await insert(topic, 3)
+    await cut(topic, gone)
+    expect(await count({}, wrong)).toEqual([expect.stringMatching(/captured\({ store }\), and reset/)])
+    expect((await runOurs(resetOf(topic))).code).toBe(0)
+    expect((await count({ store: 'keys' }, 3)).join()).not.toContain('cannot tell')
+  })
 })
 
 test.each([
@@ -380,5 +455,10 @@ test.each([
     { id: 1, note: null },
     { id: 2, note },
   ])
-  expect(scene.warnings.filter((one) => one.includes('has read column note as null'))).toHaveLength(count)
+  expect(scene.warnings.filter((one) => /has read column note as null.*table\(\)/.test(one))).toHaveLength(
+    count,
+  )
+  const table = (await scene.start({ 'application.id': `${scene.name}-table` }, copyOf(topic))).store('rows')
+  await waitUntil(() => table.get(2) !== undefined, 'the table is at the end')
+  expect(table.get(1)).toEqual({ id: 1, note })
 })

@@ -138,7 +138,17 @@ test('a changelog whose retention may have deleted open windows is refused', asy
   const moved = { ...config, 'state.dir': scene.newPath('state') }
   expect(await scene.failureOf(moved, topology)).toContain('that open windows of store counts may need')
   // The file has the incomplete rows now.
-  expect(await scene.failureOf(moved, topology)).toContain('that open windows of store counts may need')
+  const failure = await scene.failureOf(moved, topology)
+  expect(failure).toContain('that open windows of store counts may need')
+  await scene.follow(failure, 'kafka-configs')
+  await write([2000])
+  const second = await scene.start(moved, topology)
+  await waitUntil(() => second.status().processed > 0, 'it continues')
+  await second.close()
+  await scene.follow(failure)
+  const before = (await scene.values(out, 1)).length
+  await scene.start(moved, topology)
+  expect((await scene.values(out, before + 2)).slice(before)).toEqual(['1', '1'])
 })
 
 test.each([0, 3])(
@@ -236,9 +246,23 @@ test('state is refused with another serde, and without the offsets of its group'
     'keys in store counts were written as text',
   )
   await deleteGroup(scene.cluster, scene.name)
-  expect(await scene.failureOf(DEFAULTS, counting({ value: long }))).toContain(
-    'has no offsets, but its stores have state',
+  const failure = await scene.failureOf(DEFAULTS, counting({ value: long }))
+  expect(failure).toContain('has no offsets, but its stores have state')
+  await scene.follow(
+    failure.replace('--to-datetime TIME', `--to-datetime ${new Date().toISOString()}`),
+    'kafka-consumer-groups',
   )
+  await scene.write(input, [{ key: 'a', value: 'x' }])
+  async function countAfter(processed: number): Promise<unknown> {
+    const streams = await scene.start(DEFAULTS, counting({ value: long }))
+    await waitUntil(() => streams.status().processed === processed, 'the records are counted')
+    const count = streams.store('counts').get('a')
+    await streams.close()
+    return count
+  }
+  expect(await countAfter(1)).toBe(2)
+  await scene.follow(scene.warnings.find((one) => one.includes('are new or were moved'))!)
+  expect(await countAfter(2)).toBe(2)
 })
 
 test('a table with another partitioner is refused beside a stream with a new key', async () => {

@@ -14,6 +14,7 @@ import {
   type StreamsConfig,
   type Topology,
 } from '../../../streams/api.ts'
+import { runOurs } from '../../cli/harness/in-process.ts'
 import { BrokerProxy } from '../../support/broker-proxy.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { InProcessCluster } from '../../support/in-process-cluster.ts'
@@ -124,6 +125,12 @@ export class Scene {
       () => 'It has ended well.',
       (error: Error) => error.message,
     )
+  }
+
+  /** Runs each command of this tool that the message has. */
+  async follow(message: string, tool = 'kafka-streams-application-reset'): Promise<void> {
+    for (const line of message.match(new RegExp(`${tool} --[^;\n]*`, 'g'))!)
+      expect(await runOurs(line)).toMatchObject({ code: 0 })
   }
 
   async tally(partitions = 2): Promise<Tally> {

@@ -306,4 +306,9 @@ test.each([
   await producer.close()
   await run(2)
   expect(scene.warnings).toEqual(warnings.map((text) => expect.stringContaining(text)))
+  if (warnings.length === 0) return
+  await scene.follow(scene.warnings.splice(0).at(-1)!)
+  await scene.start(BRIEF, topology())
+  expect(await scene.values(out, 4)).toEqual(Array(4).fill('b'))
+  expect(scene.warnings.join()).not.toContain('may have missed deletes')
 })
