@@ -138,17 +138,23 @@ await describeWith(postgres, 'a captured row', (programs) => {
       await waitUntil(isDone, 'the task has dealt with the column', 60_000)
       return { rest, keys, topic, status: async () => JSON.stringify(await rest.tasks(name)) }
     }
-    async function start(library: typeof present, id: string, add: (builder: StreamsBuilder) => unknown) {
+    async function start(
+      library: typeof present,
+      id: string,
+      add: (builder: StreamsBuilder) => unknown,
+      warnings: string[] = [],
+    ) {
       const builder = new library.StreamsBuilder()
       add(builder)
       const streams = new library.KafkaStreams(builder.build(), {
         'application.id': id,
         'bootstrap.servers': scene.bootstrap,
         'state.dir': scene.folder,
-        onWarning() {},
+        onWarning: (message) => warnings.push(message),
       })
       scene.keep({ stop: () => streams.close() })
       await streams.start()
+      return streams
     }
 
     test('comes once in a stream of release 0.5.0, and the next change ends the warning', async () => {
@@ -163,6 +169,23 @@ await describeWith(postgres, 'a captured row', (programs) => {
       await waitUntil(() => ids.includes(3), 'the stream has the new row', 60_000)
       expect(ids).toEqual([1, 2, 3])
       await waitUntil(async () => !(await status()).includes('warnings'), 'the status is clean', 60_000)
+    }, 120_000)
+
+    test('has that column in a running table after the snapshot that the warning advises', async () => {
+      await server.query('CREATE TABLE running (id int PRIMARY KEY); INSERT INTO running VALUES (1)')
+      const { rest } = await scene.worker('standalone')
+      await rest.put('running', connectorOf(server, 'running', { 'table.include.list': 'public.running' }))
+      await scene.values('running.public.running', 1)
+      const warnings: string[] = []
+      const add = (builder: StreamsBuilder) =>
+        builder.table('running.public.running', captured({ store: 'rows' }))
+      const rows = (await start(present, 'running', add, warnings)).store<number, { gone?: null }>('rows')
+      await waitUntil(() => rows.get(1) !== undefined, 'the table has the row', 60_000)
+      await server.query('ALTER TABLE running ADD gone date; INSERT INTO running VALUES (2)')
+      const call = () => /undefined in earlier rows.*call POST (\S+)/.exec(warnings.join())?.[1]
+      await waitUntil(() => call() !== undefined, 'the application warns', 60_000)
+      expect((await rest.call('POST', call()!.replace('NAME', 'running'))).status).toBe(202)
+      await waitUntil(() => rows.get(1)?.gone === null, 'the old row has the column', 60_000)
     }, 120_000)
 
     test.each([

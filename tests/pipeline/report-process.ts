@@ -33,10 +33,11 @@ export type Version = keyof typeof VERSIONS
 
 /** Only the topic of refunds gets compacted, so only its stream needs a store. Releases up to 0.5 have no such option. */
 const STREAMS = `
-for (const [name, store] of [['payments'], ['refunds', process.env.BROKERKIT_WORKERS_FROM ? undefined : 'refund-keys']]) {
-  const entries = builder.stream('shop.ledger.' + name, captured({ store }))
+for (const [name, store] of [['payments'], ['refunds', process.env.BROKERKIT_WORKERS_FROM ? undefined : 'refund-keys'], ['fees', 'fee-rows']]) {
+  const entries = builder[name === 'fees' ? 'table' : 'stream']('shop.ledger.' + name, captured({ store }))
+  const subtracts = name === 'fees' ? [(sum, row) => ({ cents: sum.cents - row.cents })] : []
   entries.groupBy(() => 'ledger.' + name, { name })
-    .aggregate(() => ({ cents: 0 }), (sum, row) => ({ cents: sum.cents + row.cents }), name)
+    .aggregate(() => ({ cents: 0 }), (sum, row) => ({ cents: sum.cents + row.cents }), ...subtracts, name)
     .toStream()
     .to('totals')
 }

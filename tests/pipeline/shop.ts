@@ -22,8 +22,14 @@ export const MIGRATIONS = [
   'TRUNCATE $t',
 ]
 
-/** These tables get only inserts, and streams sum them. */
-export const LEDGERS = ['ledger.payments', 'ledger.refunds']
+/** These tables get only inserts. Streams sum the first two, and a table sums the fees. */
+export const LEDGERS = ['ledger.payments', 'ledger.refunds', 'ledger.fees']
+export const LEDGERS_SQL = `CREATE SCHEMA ledger; CREATE SEQUENCE ledger.ids;
+  CREATE TABLE ledger.payments (id serial PRIMARY KEY, cents int) PARTITION BY RANGE (id);
+  CREATE TABLE ledger.payments_now PARTITION OF ledger.payments FOR VALUES FROM (1) TO (MAXVALUE);
+  CREATE TABLE ledger.payments_past PARTITION OF ledger.payments FOR VALUES FROM (MINVALUE) TO (1);
+  CREATE TABLE ledger.refunds (id varchar(9) PRIMARY KEY DEFAULT nextval('ledger.ids'), cents int, rate numeric(9, 2) DEFAULT 1);
+  CREATE TABLE ledger.fees (LIKE ledger.refunds INCLUDING ALL)`
 export const inLedgers = (sql: string): string =>
   LEDGERS.map((table) => sql.replaceAll('$t', table)).join(';')
 

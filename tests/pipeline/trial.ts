@@ -1,7 +1,8 @@
 /**
  * Runs the tutorial's pipeline through random writes, migrations, redeploys, kills, freezes, retention and compaction. An operator does
  * what a stopped part advises, and nothing else. The report must then equal the same query in Postgres. At the end, a reader that
- * starts late must get both tables from their topics. No part may stop without a cause in the history.
+ * starts late must get both tables from their topics. No part may stop without a cause in the history. The operator confirms the
+ * source's suspicions only at the end, so capture must go on without that.
  */
 import { appendFileSync, globSync, readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -19,7 +20,7 @@ import { WORKERS_CHECKOUT } from '../connect/support/worker-process.ts'
 import type { PostgresServer } from '../support/postgres.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { ReportProcess, tutorialFile, type Version, VERSIONS } from './report-process.ts'
-import { inLedgers, LEDGERS, MIGRATIONS, OF_KEYS, reportDifference, write } from './shop.ts'
+import { inLedgers, LEDGERS, LEDGERS_SQL, MIGRATIONS, OF_KEYS, reportDifference, write } from './shop.ts'
 
 const TABLES = ['shop.public.products', 'shop.public.orders']
 const INPUTS = [...TABLES, ...LEDGERS.map((table) => `shop.${table}`)]
@@ -31,7 +32,7 @@ const WEEK_MS = '604800000'
 /** A step that makes stored results wrong, and the stops that it justifies. */
 const CAUSES = [
   [/^TRUNCATE/m, /was truncated|was emptied/],
-  [/^ALTER .* id TYPE bigint/m, /another key|other values in its key|was emptied/],
+  [/^ALTER .* id TYPE bigint/m, /another key|was emptied/],
   [/^version: (with a filter|without sums|with filters)/m, /topology has changed/],
   [/^somebody sets a retention/m, /has lost|was emptied/],
 ] as const
@@ -45,16 +46,24 @@ const THEMES: Readonly<Record<number, { steps: Step[]; hasOrphans?: true; hasLar
   3: { steps: ['migrate the keys'] },
   4: { steps: [], hasOrphans: true },
   5: { steps: ['compact'], hasLargeValues: true },
-  6: { steps: ['add columns', 'filter on new columns'], hasOrphans: true, hasLargeValues: true },
+  6: {
+    steps: ['add columns', 'filter on new columns', 'repack', 'drop a partition', 'widen keys'],
+    hasOrphans: true,
+    hasLargeValues: true,
+  },
   7: { steps: ['add columns', 'compact', 'add columns', 'reset', 'maintenance'] },
 }
 
 /** Resolves with what went wrong. */
-export async function runTrial(seed: number, server: PostgresServer): Promise<string | undefined> {
+export async function runTrial(
+  seed: number,
+  server: PostgresServer,
+  repack: string,
+): Promise<string | undefined> {
   await using stack = new AsyncDisposableStack()
   const converter = seed % 2 === 0 && !THEMES[seed] ? 'AvroConverter' : undefined
   const site = await Site.start(stack, seed, server, server, converter)
-  const trial = stack.use(new Trial(site, seed))
+  const trial = stack.use(new Trial(site, seed, repack))
   return await trial.run().then(
     () => undefined,
     (error: Error) => `${error.message}\n${site.story()}\n${trial.output().slice(-3000)}`,
@@ -68,7 +77,8 @@ class Trial {
   #version: Version = 'tutorial'
   #home = 0
   readonly #seed: number
-  readonly #stops = { justified: 0, healthy: 0 }
+  readonly #repack: string
+  readonly #stops = { justified: 0, healthy: 0, confirmed: 0 }
 
   readonly steps = {
     migrate: async () => void this.#site.steps.push(await this.#site.source.migrate(MIGRATIONS)),
@@ -97,6 +107,41 @@ class Trial {
     maintenance: async () => {
       this.#site.steps.push(OF_KEYS[1]!)
       await this.#site.source.db.query(`${OF_KEYS[1]}; CLUSTER $t USING $t_pkey`.replaceAll('$t', 'orders'))
+    },
+    repack: async () => {
+      const { login, source } = this.#site
+      await source.db.query('CREATE EXTENSION IF NOT EXISTS pg_repack')
+      const env = {
+        PGHOST: login['database.hostname'],
+        PGPORT: login['database.port'],
+        PGUSER: login['database.user'],
+        PGPASSWORD: login['database.password'],
+      }
+      const args = [
+        '--no-kill-backend',
+        '-t',
+        'ledger.payments_now',
+        '-t',
+        'orders',
+        login['database.dbname']!,
+      ]
+      const [{ stderr }] = await Promise.all([execa(this.#repack, args, { env }), this.#write()])
+      if (!/repacking table "ledger.payments_now"/.test(stderr)) throw new Error(stderr)
+    },
+    'drop a partition': async () => {
+      await this.#site.source.db.query(`DROP TABLE ledger.payments_past;
+        CREATE TABLE ledger.payments_past PARTITION OF ledger.payments FOR VALUES FROM (MINVALUE) TO (1)`)
+    },
+    'widen keys': async () => {
+      const { source, steps } = this.#site
+      const widen = `ALTER id TYPE varchar(${9 + steps.length})`
+      const [first, second] = this.#pick([
+        ['refunds', 'fees'],
+        ['fees', 'refunds'],
+      ])
+      await source.db
+        .query(`ALTER TABLE ledger.${first} ${widen}, ALTER rate TYPE numeric(99, ${2 + steps.length});
+        ALTER TABLE ledger.${second} ${widen}; CLUSTER ledger.${second} USING ${second}_pkey`)
     },
     redeploy: () => this.#deploy(this.#pick(['tutorial', 'with a peek', 'with a filter', 'without sums'])),
     'add a filter': () => this.#deploy('with a filter'),
@@ -155,7 +200,8 @@ class Trial {
     },
   }
 
-  constructor(site: Site, seed: number) {
+  constructor(site: Site, seed: number, repack: string) {
+    this.#repack = repack
     this.#site = site
     this.#seed = seed
     this.#theme = THEMES[seed]
@@ -169,9 +215,7 @@ class Trial {
     const site = this.#site
     await site.source.db.query(tutorialFile('shop.sql'))
     await site.copy.query(tutorialFile('reports.sql'))
-    await site.source.db.query(
-      `CREATE SCHEMA ledger; ${inLedgers('CREATE TABLE $t (id serial PRIMARY KEY, cents int)')}`,
-    )
+    await site.source.db.query(LEDGERS_SQL)
     await site.copy.query('CREATE TABLE totals (id text PRIMARY KEY, cents bigint)')
     await this.#write(true)
     const configs = { 'cleanup.policy': 'compact,delete', 'retention.ms': '-1' }
@@ -206,6 +250,7 @@ class Trial {
     const choices = [
       ...(Object.keys(this.steps) as Step[]),
       ...(['migrate', 'migrate', 'redeploy', 'kill', 'add columns', 'filter on new columns'] as const),
+      ...(['repack', 'drop a partition', 'widen keys'] as const),
     ]
     for (const step of this.#theme?.steps ?? Array.from({ length: STEPS }, () => this.#pick(choices))) {
       await this.#write()
@@ -216,6 +261,7 @@ class Trial {
     }
     await this.#write()
     await this.#settle()
+    await this.#confirm()
     const ofSink = JSON.stringify((await site.worker.rest.call('GET', '/connectors/reports/status')).body)
     if (ofSink.includes('"drift"')) throw new Error(`The report is right, but its sink warns: ${ofSink}`)
     site.steps.push('a late reader copies the tables')
@@ -228,7 +274,11 @@ class Trial {
       return hasLostRows ? undefined : firstDifference(site.source, site.copy)
     })
     const file = process.env['BROKERKIT_COPY_STOPS']
-    if (file) appendFileSync(file, `${JSON.stringify({ seed: this.#seed, ...this.#stops })}\n`)
+    if (file)
+      appendFileSync(
+        file,
+        `${JSON.stringify({ seed: this.#seed, ...this.#stops, steps: site.steps.filter((step) => step in this.steps) })}\n`,
+      )
     if (this.#stops.healthy > 0) throw new Error(`Stops on a healthy history: ${this.#stops.healthy}`)
   }
 
@@ -297,6 +347,30 @@ class Trial {
       if (why === undefined) return
       if (performance.now() > endMs) throw new Error(why)
     }
+  }
+
+  /** Makes the calls that the source's suspicions advise, until it has none. */
+  async #confirm(): Promise<void> {
+    const site = this.#site
+    const suspicion = /(?:lost a partition|pg_repack|with USING)[^"]*?call POST (\S+\/confirm\S+)/
+    const made = new Set<string>()
+    await waitUntil(
+      async () => {
+        const [task] = await site.worker.rest.tasks('shop')
+        const call = suspicion.exec(JSON.stringify(task ?? ''))?.[1]
+        if (call && !made.has(call)) {
+          this.#stops.confirmed = made.add(call).size
+          await site.restart('shop', call)
+        }
+        // A task that has just started shows no warnings yet.
+        const { body } = await site.worker.rest.call('GET', '/connectors/shop/offsets')
+        return !call && !JSON.stringify(body).includes('"doubt":"')
+      },
+      'the source has no suspicion',
+      PATIENCE_MS,
+    )
+    await this.#write()
+    await this.#settle()
   }
 
   #isJustified(message: string): boolean {
