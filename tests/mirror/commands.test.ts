@@ -5,6 +5,7 @@ import { Producer } from '../../client/producer/producer.ts'
 import { captured, KafkaStreams, StreamsBuilder } from '../../streams/api.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { waitUntil } from '../support/wait-until.ts'
+import { followTool } from './advice.ts'
 import { COMPACTED, type Side, useTwoClusters } from './two-clusters.ts'
 
 const twoClusters = useTwoClusters()
@@ -137,6 +138,9 @@ test('fail-over aborts open transactions, and names the lag and a group that is 
   })
   await target.write('input', 'here', 'too')
   expect(await target.read('input')).toEqual(['0 a', '1 b', '4 here', '5 too'])
+  const back = '--execute --group copier --topic input --shift-by -1'
+  await followTool(target, report.doubtfulGroups[0]!.why, 'kafka-consumer-groups', back)
+  expect(await target.offsetOf('copier')).toBe(1)
   await source.brokers.start(1)
   expect(await two.run('fail-over')).toMatchObject({
     isDone: true,

@@ -5,10 +5,12 @@ import { Producer } from '../../client/producer/producer.ts'
 import { neededTopics } from '../../mirror/application-topics.ts'
 import type { Command } from '../../mirror/commands/reports.ts'
 import { waitUntil } from '../support/wait-until.ts'
+import { followMirror, followTool } from './advice.ts'
 import { COMPACTED, DAY_MS, type Side, type TwoClusters, useTwoClusters } from './two-clusters.ts'
 
 const twoClusters = useTwoClusters()
 const DONE = { isDone: true, problems: [] }
+const OF_WORKERS = '--execute --group workers --topic jobs'
 const QUICK_RETENTION = { 'log.retention.check.interval.ms': '50' }
 
 /** The dry run and the cut-over must refuse alike. */
@@ -112,29 +114,35 @@ test('purged records come back only if the operator says so', async () => {
   await two.until(({ remarks }) => remarks.join().includes('offsets 0 to 1 of mails-0'))
   expect(await refusals(two)).toHaveLength(2)
   await source.set('mails', { 'retention.ms': null })
-  expect(await refusals(two, { acceptTopics: ['orders'] })).toEqual([
-    expect.stringMatching(/offsets 0 to 1 of mails-0.*--trim-topics mails/),
-  ])
+  const refused = await refusals(two, { acceptTopics: ['orders'] })
+  expect(refused).toEqual([expect.stringMatching(/offsets 0 to 1 of mails-0.*--trim-topics mails/)])
   expect((await two.run('verify')).otherStarts).toContain('mails-0')
   expect((await two.run('fail-over', { dryRun: true })).remarks.join()).toContain('offsets 0 to 1 of mails-0')
   const choice = { acceptTopics: ['orders'], trimTopics: ['mails'] }
   await two.run('cut-over', { ...choice, dryRun: true })
   expect(await target.bounds('mails')).toEqual([0, 2])
-  expect(await two.run('cut-over', choice)).toMatchObject({ ...DONE, trimmed: ['mails-0'] })
+  expect(
+    await followMirror(two, refused[0]!, '--trim-topics', 'cut-over --accept-topics orders'),
+  ).toMatchObject({ ...DONE, trimmed: ['mails-0'] })
   expect([await target.read('mails'), await target.read('orders')]).toEqual([[], ['0 a', '1 b']])
   expect((await two.run('cut-over')).remarks.join()).not.toContain('records of mails')
 })
 
-test('records that only the source still has are a difference', async () => {
+test.each([
+  ['--accept-topics', 'cut-over', ['1 b']],
+  ['resume --recopy', '', ['0 a', '1 b']],
+])('records that only the source still has are a difference, until %s', async (words, action, records) => {
   const two = await twoClusters()
   await two.source.write('orders', 'a', 'b')
   await two.source.commit('slow', 'orders', 0)
   two.start()
   await two.copied('orders')
   await two.target.deleteBefore('orders', 1)
-  expect(await refusals(two)).toEqual([
-    expect.stringMatching(/old records of orders-0 here.* have not read them: slow/),
-  ])
+  const refused = await refusals(two)
+  expect(refused).toEqual([expect.stringMatching(/old records of orders-0 here.* have not read them: slow/)])
+  expect((await followMirror(two, refused[0]!, words, action)).problems).toEqual([])
+  await two.copied('orders')
+  expect(await two.target.read('orders')).toEqual(records)
 })
 
 test('retention by time or size, compaction and the purging of Streams are no differences', async () => {
@@ -205,11 +213,30 @@ test('a group that was tried here, and reads on at the source, has not moved', a
   await two.until(({ groups }) => groups.late.length > 0)
   expect((await two.run('cut-over', { dryRun: true })).problems).toEqual([])
   await two.source.commit('workers', 'jobs', 2)
-  expect(await refusals(two)).toEqual([
-    expect.stringMatching(/skip records: jobs-0 is at 3 here and at 2 there/),
-  ])
-  await two.target.commit('workers', 'jobs', 2)
+  const refused = await refusals(two)
+  expect(refused).toEqual([expect.stringMatching(/skip records: jobs-0 is at 3 here and at 2 there/)])
+  await followTool(two.target, refused[0]!, 'kafka-consumer-groups', `${OF_WORKERS} --to-offset 2`)
   expect(await two.run('cut-over')).toMatchObject(DONE)
+})
+
+test.each([
+  ['read further at the source', 'target', 2, 0],
+  ["beyond the source's end", 'source', 9, undefined],
+] as const)('the reset that is advised for "%s" lets the cut-over pass', async (words, side, there, here) => {
+  const two = await twoClusters()
+  await two.source.write('jobs', 'a', 'b')
+  await two.source.commit('workers', 'jobs', 1)
+  two.start()
+  await two.copied('jobs')
+  await untilOffsets(two, 'workers', 1)
+  await two.stop()
+  if (here !== undefined) await two.target.commit('workers', 'jobs', here)
+  await two.source.commit('workers', 'jobs', there)
+  const [refusal] = await refusals(two)
+  expect(refusal).toContain(words)
+  await followTool(two[side], refusal!, 'kafka-consumer-groups', `${OF_WORKERS} --to-offset 2`)
+  expect(await two.run('cut-over')).toMatchObject(DONE)
+  expect(await two.target.offsetOf('workers')).toBe(2)
 })
 
 test('a group that moves in two waves gets the offsets of both, and a forgotten reader is reported', async () => {

@@ -1,8 +1,9 @@
-import { deleteGroup, listGroupOffsets } from '../../client/admin/groups.ts'
+import { listGroupOffsets } from '../../client/admin/groups.ts'
 import { createPartitions, deleteTopics } from '../../client/admin/topic-changes.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { MirrorStore } from '../../mirror/store.ts'
 import { waitUntil } from '../support/wait-until.ts'
+import { followMirror, followTool } from './advice.ts'
 import { COMPACTED, DAY_MS, type Settings, type TwoClusters, useTwoClusters } from './two-clusters.ts'
 
 const twoClusters = useTwoClusters()
@@ -126,11 +127,11 @@ test('offsets come without their epoch, and a group that has run here keeps its 
   await target.brokers.start(1)
   await source.commit('copied', 'orders', 1)
   await waitUntil(async () => (await target.offsetOf('copied')) === 1, 'a reset arrives')
-  await two.until(({ groups }) =>
-    groups.late.some(({ group, why }) => group === 'moved' && why.includes('--delete')),
+  const { groups } = await two.until((status) =>
+    status.groups.late.some(({ group, why }) => group === 'moved' && why.includes('--delete')),
   )
   expect([await target.offsetOf('moved'), await target.offsetOf('excluded')]).toEqual([3, undefined])
-  await deleteGroup(target.client, 'moved')
+  await followTool(target, groups.late.find(({ group }) => group === 'moved')!.why, 'kafka-consumer-groups')
   await waitUntil(async () => (await target.offsetOf('moved')) === 2, 'the remedy works')
 })
 
@@ -160,6 +161,44 @@ test('a topic with records here, or a topic that was made again, stops only itse
   await target.client.metadata(['again'])
   expect(await target.read('again')).toEqual(['0 x', '1 y'])
   expect(await target.settings('again')).toMatchObject({ 'backup.enable': 'false' })
+  await followTool(target, (await two.problem('occupied')).remedy, 'kafka-topics')
+  await two.until(
+    ({ problems, topics }) => problems.length === 0 && topics.every(({ state }) => state === 'copying'),
+  )
+  await two.copied('taken')
+  expect(await target.read('taken')).toEqual(['0 a'])
+})
+
+test('a topic with too many partitions here is copied after the advised deletion', async () => {
+  const two = await twoClusters()
+  await two.source.write('wide', 'a')
+  await two.target.create('wide', {}, 2)
+  const [problem] = (await two.run('check')).problems
+  expect(problem!.what).toContain('2 partitions here')
+  await followTool(two.target, problem!.remedy, 'kafka-topics')
+  two.start()
+  await two.copied('wide')
+  expect(await two.target.read('wide')).toEqual(['0 a'])
+})
+
+test('the copy of a deleted topic is used or deleted as advised, and other topics go on', async () => {
+  const two = await twoClusters()
+  const topics = ['used', 'unused', 'other']
+  for (const topic of topics) await two.source.write(topic, 'a')
+  two.start()
+  for (const topic of topics) await two.copied(topic)
+  await deleteTopics(two.source.client, ['used', 'unused'])
+  const { problems } = await two.until(
+    (status) => status.problems.filter(({ kind }) => kind === 'deleted').length === 2,
+  )
+  const remedyOf = (name: string): string => problems.find(({ topic }) => topic === name)!.remedy
+  await followMirror(two, remedyOf('used'), 'fail-over')
+  await followTool(two.target, remedyOf('unused'), 'kafka-topics')
+  await two.until((status) => status.problems.length === 0)
+  await two.target.write('used', 'here')
+  expect(await two.target.read('used')).toEqual(['0 a', '1 here'])
+  await two.source.write('other', 'b')
+  await two.copied('other')
 })
 
 test('a source that has lost copied records stops the partition, also if its log is as long as before', async () => {
@@ -219,8 +258,7 @@ test('a pause that outlasts a tombstone stops a compacted topic, and verify find
   await source.write('users', 'anna=')
   await source.compactAway('null')
   two.start()
-  await two.problem('missed-tombstones')
-  await two.run('resume', { acceptLoss: true })
+  await followMirror(two, (await two.problem('missed-tombstones')).remedy, 'resume --accept-loss')
   await two.copied('users')
   expect((await two.run('verify')).problems[0]!.what).toContain(
     'Only one cluster has the record at offset 0 of users-0',
@@ -301,8 +339,14 @@ test('no accepted loss lets a transaction miss its marker', async () => {
   await source.compactAway('ben=0')
   await two.run('resume', { acceptLoss: true })
   two.start()
-  expect((await two.problem('missed-tombstones')).remedy).toContain('may also miss its marker')
+  const { remedy } = await two.problem('missed-tombstones')
+  expect(remedy).toContain('may also miss its marker')
   expect((await target.bounds('users'))[1]).toBeLessThan(3)
+  await source.set('users', { 'delete.retention.ms': null })
+  await followMirror(two, remedy, 'resume --recopy')
+  await two.copied('users')
+  expect((await target.read('users')).at(-1)).toBe((await source.read('users')).at(-1))
+  expect((await target.read('users')).join()).not.toContain('aborted')
 })
 
 test('a loss at the source is found although compaction has removed the batch that differs', async () => {

@@ -7,6 +7,7 @@ import { runOurs } from '../cli/harness/in-process.ts'
 import { AS_TEXT, BROKER_SETTINGS, WorkerScene } from '../connect/support/worker-scene.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { type Side, TwoClusters, useTwoClusters } from './two-clusters.ts'
+import { followTool } from './advice.ts'
 
 const RUNBOOK = readFileSync(`${import.meta.dirname}/../../docs/runbooks/fail-over.md`, 'utf8')
 const DONE = { isDone: true, problems: [] }
@@ -125,13 +126,16 @@ test(
     await primary.write('orders', 'k=4', 'k=5')
     await primary.brokers.stop()
 
-    expect(await two.run('fail-over')).toMatchObject({
+    const failOver = await two.run('fail-over')
+    expect(failOver).toMatchObject({
       ...DONE,
       doubtfulGroups: [
         { group: 'visits', why: expect.stringContaining('must rebuild its state') },
         { group: 'totals', why: expect.stringMatching(/--application-id totals --input-topics orders$/) },
       ],
     })
+    await followTool(standby, failOver.doubtfulGroups[1]!.why, 'kafka-streams-application-reset')
+    expect(await standby.offsetOf('totals')).toBe(0)
     await type(/STANDBY/)
     expect(await standby.offsetOf('visits')).toBe(0)
     await standby.create('changelog__visits--orders--default')

@@ -45,10 +45,18 @@ test('a reset empties the metadata of offsets, and keeps the topics of an applic
   })
   expect(await listGroupOffsets(cluster, 'shop')).toMatchObject([{ offset: 5 }])
 
-  expect(await reset('shop --input-topics orders')).toMatchObject({ code: 0, stderr })
+  const done = await reset('shop --input-topics orders')
+  expect(done).toMatchObject({ code: 0, stderr })
   expect(await listGroupOffsets(cluster, 'shop')).toMatchObject([{ offset: 0, metadata: '' }])
   const names = (await listTopics(cluster)).map(({ name }) => name)
   expect(names.filter((name) => name.startsWith('shop'))).toEqual(['shop-v2-counts-changelog'])
+
+  const [, topic, command] = /The topic (\S+) stays.* with (kafka-topics --delete)/.exec(done.stderr)!
+  expect((await runOurs(`${command} --bootstrap-server ${broker.address} --topic ${topic}`)).code).toBe(0)
+  expect(await reset('shop --input-topics orders')).toMatchObject({
+    code: 0,
+    stderr: expect.not.stringContaining('stays'),
+  })
 })
 
 test('--force removes no member in a dry run', async () => {

@@ -65,3 +65,45 @@ test.each([true, false])(
   },
   120_000,
 )
+
+test.each([
+  ['overdue', `caught-up-ms=${Date.now() - 2 * DAY_MS}`],
+  ['manual', ''],
+])(
+  'the advised reset gives a sink all records again, and no further warning (%s)',
+  async (name, metadata) => {
+    const record = { topic: name, partition: 0, key: '1', value: '1' }
+    await createTopics(scene.cluster, [{ name, configs: { 'cleanup.policy': 'compact' } }])
+    const producer = new Producer(scene.cluster)
+    await producer.send(record)
+    await writeAborted(scene.cluster, record)
+    await producer.send(record)
+    await producer.close()
+    await alterGroupOffsets(scene.cluster, `connect-${name}`, [
+      { topic: name, partition: 0, offset: 1, metadata },
+    ])
+    const offsets: number[] = []
+    const sink = defineSink({
+      name: 'Copy',
+      open: () => ({
+        appliesDeletes: true,
+        write: async (records) => void offsets.push(...records.map(({ origin }) => origin.offset)),
+      }),
+    })
+    const { rest, output } = await scene.worker(
+      'standalone',
+      { 'value.converter': 'StringConverter', 'key.converter': 'StringConverter' },
+      [sink],
+    )
+    await rest.put(name, { 'connector.class': 'Copy', topics: name })
+    const calls = () => [...output().matchAll(/reset its offsets with DELETE (\S+),/g)]
+    await waitUntil(() => offsets.length > 0 && calls().length > 0, 'the sink warns', 60_000)
+    await rest.call('PUT', `/connectors/${name}/stop`)
+    await rest.until(name)
+    expect((await rest.call('DELETE', calls()[0]![1]!.replace('NAME', name))).status).toBe(200)
+    await rest.call('PUT', `/connectors/${name}/resume`)
+    await waitUntil(() => offsets.length === 3, 'the sink has read the topic again', 60_000)
+    expect([offsets, calls().length]).toEqual([[3, 0, 3], 1])
+  },
+  120_000,
+)

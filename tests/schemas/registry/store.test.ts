@@ -216,7 +216,11 @@ test('an unreadable record stops changes and no reads, until it is discarded', a
   expect((await registry.ask('GET /health')).body).toMatchObject({
     unreadable: [{ offset: 1 }, { offset: 2 }],
   })
-  for (const offset of [1, 2]) await registry.ask(`DELETE /unreadable/${offset}`)
+  // `schemas discard` makes this call.
+  for (const _ of [1, 2])
+    await registry.ask(
+      `DELETE /unreadable/${/schemas discard (\d+)$/.exec((await offer(registry, 2)).body.message)![1]}`,
+    )
   expect((await offer(registry, 2)).body).toEqual({ id: 101 })
   expect((await registry.ask('GET /subjects')).body).toEqual(['s1', 's2'])
 })

@@ -2,7 +2,7 @@
 import { jdbcSink } from '../../../../connect/connectors/jdbc/jdbc-sink.ts'
 import { decimalSchema } from '../../../../connect/convert/decimal.ts'
 import type { Fields, Schema, SinkRecord, Value } from '../../../../connect/plugin/data.ts'
-import { recordsOf, type Scene, TOLERANT } from './scene.ts'
+import { recordsOf, type Scene, settingsIn, TOLERANT } from './scene.ts'
 
 const UPSERT = {
   'insert.mode': 'upsert',
@@ -76,6 +76,36 @@ export function migrationCases(scene: Scene): void {
       expect(await scene.sql(`SELECT * FROM ${table} ORDER BY id`)).toEqual(['1,', `2,${n}`])
     },
   )
+
+  test.each([
+    ['n', 'needs a unique key on (n)'],
+    ['code', 'has no column code'],
+  ])(
+    'after a change of the key to %s, the advised statement lets the sink create its table',
+    async (key, words) => {
+      const table = `rekeyed_${key}`
+      await (await scene.sink(EVOLVE)).write(rows(table, { n: INT }, { id: 1, n: 1 }))
+      const sink = await scene.sink({ ...EVOLVE, 'pk.fields': key })
+      const records = rows(table, { [key]: INT }, { id: 1, [key]: 5 }, { id: 2, [key]: 5 })
+      const message = await sink.write(records).then(() => '', String)
+      expect(message).toContain(words)
+      await scene.sql(/DROP TABLE \S+/.exec(message)![0])
+      await (await scene.sink({ ...EVOLVE, 'pk.fields': key })).write(records)
+      expect(await scene.sql(`SELECT id, ${key} FROM ${table}`)).toEqual(['2,5'])
+    },
+  )
+
+  test('a tombstone deletes its row with the advised settings', async () => {
+    await scene.sql('CREATE TABLE buried (id INT PRIMARY KEY); INSERT INTO buried VALUES (1), (2)')
+    const records = recordsOf('buried', [null], { key: { id: 1 } })
+    const message = await (
+      await scene.sink({ ...UPSERT, 'pk.mode': 'record_key' })
+    )
+      .write(records)
+      .then(() => '', String)
+    await (await scene.sink({ ...UPSERT, ...settingsIn(message) })).write(records)
+    expect(await scene.sql('SELECT id FROM buried')).toEqual(['2'])
+  })
 
   test('a time that goes into a column of numbers causes a warning', async () => {
     const sink = await scene.sink(EVOLVE)
@@ -200,7 +230,15 @@ export function migrationCases(scene: Scene): void {
     const sink = await scene.sink({ ...EVOLVE, 'pk.mode': 'record_key', 'delete.enabled': 'true' })
     await sink.write(rows('own', { s: TEXT }, { id: 1, s: 'longer' }).map((one) => ({ ...one, key: 1 })))
     expect(await scene.sql('SELECT s FROM own')).toEqual(['longer'])
-    expect(sink.context.lines.join()).toContain('The trigger touch')
+    const warning = sink.context.lines.find((line) => line.includes('The trigger touch'))!
+    const calm = await scene.sink({
+      ...EVOLVE,
+      'pk.mode': 'record_key',
+      'delete.enabled': 'true',
+      ...settingsIn(warning),
+    })
+    await calm.write(rows('own', { s: TEXT }, { id: 2, s: 'new' }).map((one) => ({ ...one, key: 2 })))
+    expect([calm.context.flags.size, await scene.sql('SELECT COUNT(*) FROM own')]).toEqual([0, ['2']])
   })
 
   test('a task that has lost its partitions commits nothing', async () => {

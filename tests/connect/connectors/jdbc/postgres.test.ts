@@ -3,7 +3,7 @@ import { testAuthority } from '../../../support/certificates.ts'
 import { startPostgres } from '../../../support/postgres.ts'
 import { describeWith } from '../../../support/requires.ts'
 import { connectionCases } from './connection-cases.ts'
-import { recordsOf, Scene, TOLERANT } from './scene.ts'
+import { recordsOf, Scene, settingsIn, TOLERANT } from './scene.ts'
 import { sinkCases } from './sink-cases.ts'
 import { sourceCases } from './source-cases.ts'
 import { typeCases } from './type-cases.ts'
@@ -75,16 +75,19 @@ await describeWith(postgres, 'JDBC with Postgres', (programs) => {
     const slow = await scene.session()
     await slow(`BEGIN; ${zone}; INSERT INTO west DEFAULT VALUES`)
     await scene.sql('INSERT INTO west DEFAULT VALUES')
-    const source = scene.source({
+    const keys = {
       ...scene.login('options=-c%20TimeZone=America/Sao_Paulo'),
       'table.whitelist': 'west',
       mode: 'timestamp+incrementing',
       'timestamp.column.name': 'at',
-    })
+    }
+    const source = scene.source(keys)
     expect(await source.ids(1)).toEqual([1])
     await slow('COMMIT')
     expect(await source.ids(3)).toEqual([1, 2, 3])
-    expect(source.context.lines.join()).toContain('The server is at UTC-3')
+    const warning = source.context.lines.find((line) => line.includes('The server is at UTC-3'))!
+    const calm = scene.source({ ...keys, ...settingsIn(warning) })
+    expect([await calm.ids(3), calm.context.flags.size]).toEqual([[1, 2, 3], 0])
   })
 
   test('an hstore takes JSON, and a number of an unknown unit is refused', async () => {

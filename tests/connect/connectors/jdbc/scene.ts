@@ -14,6 +14,10 @@ type Sql = (text: string) => Promise<string[]>
 
 export const TOLERANT = { 'errors.tolerance': 'all' }
 
+/** The settings that a message advises. Of two values, it takes the later one. */
+export const settingsIn = (message: string): Properties =>
+  Object.fromEntries(message.matchAll(/([a-z]+(?:\.[a-z]+)+)=(\w+)/g).map(([, key, value]) => [key!, value!]))
+
 export function recordsOf(
   topic: string,
   values: readonly Value[],

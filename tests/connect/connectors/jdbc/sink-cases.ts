@@ -5,7 +5,7 @@ import { jdbcSink } from '../../../../connect/connectors/jdbc/jdbc-sink.ts'
 import { type Field, LOGICAL, type Schema } from '../../../../connect/plugin/data.ts'
 import { exactJson } from '../../support/data-plugins.ts'
 import { migrationCases } from './migration-cases.ts'
-import { recordsOf, type Scene, TOLERANT } from './scene.ts'
+import { recordsOf, type Scene, settingsIn, TOLERANT } from './scene.ts'
 
 const BY_KEY = {
   'insert.mode': 'upsert',
@@ -131,6 +131,11 @@ export function sinkCases(scene: Scene): void {
     expect(await scene.sql(`SELECT id, n, name FROM ${table}`)).toEqual([row])
     expect([...sink.context.flags.values()]).toEqual(warnings)
     expect(sink.context.lines.filter((line) => /no field for .made/.test(line))).toHaveLength(warnings.length)
+    for (const warning of sink.context.flags.values()) {
+      const again = await scene.sink({ ...BY_KEY, ...settingsIn(warning) })
+      await again.write(recordsOf(table, [{ n: 0 }, { n: 1, name: 'tea' }, { n: 2 }], { key: 1 }))
+      expect(await scene.sql(`SELECT id, n, name FROM ${table}`)).toEqual(['1,2,'])
+    }
   })
 
   test('missing.fields=null leaves the columns outside of fields.whitelist alone', async () => {

@@ -98,6 +98,8 @@ export function sourceCases(scene: Scene): void {
       await insert(2)
       expect(await source.ids(2)).toEqual([1, 3])
       expect([...source.context.flags.values()].join()).toContain('has missed at least 1 of the rows')
+      // After the advised reset, a task has no offset.
+      expect(await scene.source({ ...byTime(table, mode), 'db.timezone': 'UTC' }).ids(3)).toEqual([1, 2, 3])
       source.context.flags.clear()
       await insert(4, 5)
       await source.rows(4)
