@@ -82,6 +82,7 @@ test('a row that lacks a value stops the application, and its advice needs no re
   >('rows')
   await scene.write(topic, [change(1, { text: 'read again' })])
   await waitUntil(() => rows.get(1)?.text === 'read again', 'the table has the row')
+  expect([...rows.all()]).toHaveLength(1)
 })
 
 const insert = (topic: string, ...ids: number[]) =>

@@ -482,7 +482,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     await grant()
     await follow('as an administrator')
     await emptied(admin)
-    await rest.call('DELETE', /call DELETE (\S+)/.exec(await status())![1]!)
+    expect((await rest.call('DELETE', /call DELETE (\S+)/.exec(await status())![1]!)).status).toBe(204)
     await waitUntil(async () => !/warnings|trace/.test(await status()), 'the status is clean', PATIENCE_MS)
     await rest.call('DELETE', `/connectors/${name}`)
   }, 120_000)
