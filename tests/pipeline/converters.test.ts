@@ -122,7 +122,7 @@ await describeWith(postgres, 'a captured row', (programs) => {
   describe('after a new nullable column in a quiet table', () => {
     async function capture(name: string, mode: string) {
       await server.query(`CREATE TABLE ${name} (id int PRIMARY KEY); INSERT INTO ${name} VALUES (1), (2)`)
-      const { rest } = await scene.worker('standalone')
+      const { rest, output } = await scene.worker('standalone')
       const keys = connectorOf(server, name, {
         'drift.handling.mode': mode,
         'table.include.list': `public.${name}`,
@@ -136,7 +136,7 @@ await describeWith(postgres, 'a captured row', (programs) => {
       const isDone = async () =>
         /gone.*"read":null/.test(JSON.stringify(await rest.call('GET', `/connectors/${name}/offsets`)))
       await waitUntil(isDone, 'the task has dealt with the column', 60_000)
-      return { rest, keys, topic, status: async () => JSON.stringify(await rest.tasks(name)) }
+      return { rest, output, keys, topic, status: async () => JSON.stringify(await rest.tasks(name)) }
     }
     async function start(
       library: typeof present,
@@ -196,10 +196,11 @@ await describeWith(postgres, 'a captured row', (programs) => {
       'has that column by the advice of %s, in a %s',
       async (mode, kind) => {
         const name = `quiet_${mode}_${kind}`
-        const { rest, keys, topic, status } = await capture(name, mode)
+        const { rest, keys, topic, status, output } = await capture(name, mode)
         const advice = /has the new column gone.*? set (\S+)=(\w+)/
-        await waitUntil(async () => advice.test(await status()), 'the task warns', 60_000)
-        const [, key, value] = advice.exec(await status())!
+        const shown = mode === 'repair' ? status : async () => output()
+        await waitUntil(async () => advice.test(await shown()), 'the task warns', 60_000)
+        const [, key, value] = advice.exec(await shown())!
         await rest.put(name, { ...keys, [key!]: value! })
         await scene.values(topic, 3)
         await waitUntil(async () => !(await status()).includes('warnings'), 'the status is clean', 60_000)

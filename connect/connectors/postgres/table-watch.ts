@@ -219,7 +219,7 @@ export class TableWatch {
       )
     for (const [table, { columns, key }] of shapes) {
       const { newColumn, read, lacks } = this.#states.get(fullName(table)) ?? {}
-      if (newColumn && !read && !lacks && settings[ON_DRIFT] !== 'ignore')
+      if (repairs && newColumn && !read && !lacks)
         texts.push(this.#newColumnText(fullName(table), newColumn, key !== null))
       const generated = columns.filter(({ formula }) => formula).map(({ name }) => name)
       if (
@@ -402,7 +402,11 @@ export class TableWatch {
     const { newColumn, read, filter, hasOwnTopic } = this.#states.get(table)!
     const hasNoRecords = now.key && hasOwnTopic === null && !this.#states.isInherited(table)
     const newest = now.columns.findLast(({ name, number }) => number > before.width || name === newColumn)
-    if (!hasNoRecords && (!read || filter)) this.#states.update(table, { newColumn: newest?.name ?? null })
+    if (hasNoRecords || (read && !filter)) return
+    this.#states.update(table, { newColumn: newest?.name ?? null })
+    // An ordinary migration raises an alert only for those who have asked for exact copies.
+    if (newest && newest.name !== newColumn && this.#context.settings[ON_DRIFT] === 'warn')
+      this.#context.log.warn(this.#newColumnText(table, newest.name, now.key !== null))
   }
 
   get #takesSnapshots(): boolean {

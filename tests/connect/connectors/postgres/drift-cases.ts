@@ -148,18 +148,28 @@ export function driftCases(serverOf: () => PostgresServer): void {
       ])
     })
 
-    test.each([
-      ['DROP CONSTRAINT t_pkey, REPLICA IDENTITY FULL', 'INSERT INTO t VALUES (2)'],
-      ['REPLICA IDENTITY DEFAULT', 'ALTER TABLE t DROP gone'],
-    ])('a column without an event causes a warning (%s), until %s', async (setup, sql) => {
-      await db.query(`ALTER TABLE t ${setup}`)
-      const more = { 'repeat.row.for.new.column': String(setup.includes('pkey')) }
+    test.each(['INSERT INTO t VALUES (2)', 'ALTER TABLE t DROP gone'])(
+      'a column without an event causes a warning, until %s',
+      async (sql) => {
+        const task = await (await after('ALTER TABLE t ADD gone date', REPAIR)).streaming()
+        expect(flagsOf(task)).toContain('public.t has the new column gone')
+        expect(flagsOf(task)).not.toContain('emptied')
+        await db.query(sql)
+        await task.until(() => flagsOf(task) === '')
+        expect(task.events.join()).not.toContain('r 1')
+      },
+    )
+
+    test('by default, a column without an event is only logged, and no row without a key is repeated', async () => {
+      await db.query('ALTER TABLE t DROP CONSTRAINT t_pkey, REPLICA IDENTITY FULL')
+      const more = { 'repeat.row.for.new.column': 'true' }
       const task = await (await after('ALTER TABLE t ADD gone date', more)).streaming()
-      expect(flagsOf(task)).toContain('public.t has the new column gone')
-      expect(flagsOf(task)).not.toContain(setup.includes('pkey') ? 'repeat.row' : 'emptied')
-      await db.query(sql)
-      await task.until(() => flagsOf(task) === '')
-      expect(task.events.join()).not.toContain('r 1')
+      expect(task.context.lines.join()).toContain('public.t has the new column gone')
+      expect(task.context.lines.join()).not.toContain('repeat.row')
+      expect(flagsOf(task)).toBe('')
+      await db.query('INSERT INTO t VALUES (2)')
+      await task.until(() => task.events.join().includes('c '))
+      expect(task.events.join()).not.toContain('r ')
     })
 
     test('a failure also shows the suspicions that its confirmation covers', async () => {
