@@ -19,10 +19,19 @@ export function unreadableIn(health: string): UnreadableRecord[] {
   }
 }
 
-/** All registries read the same topic, so each record is named once. */
+/** @deprecated `unreadableSchemas` names the cluster in its advice. */
 export function schemaProblems(
   services: readonly { readonly unreadable?: readonly UnreadableRecord[] }[],
+  verb?: (words: string) => string,
+): Problem[] {
+  return unreadableSchemas(services, undefined, verb)
+}
+
+/** All registries read the same topic, so each record is named once. */
+export function unreadableSchemas(
+  services: readonly { readonly unreadable?: readonly UnreadableRecord[] }[],
   target: ToolTarget = 'HOST:9092',
+  verb = (words: string): string => `npm run provision -- ${words}`,
 ): Problem[] {
   const byOffset = new Map(
     services.flatMap(({ unreadable = [] }) => unreadable).map((one) => [one.offset, one]),
@@ -31,6 +40,6 @@ export function schemaProblems(
     kind: 'schemas-unreadable',
     about: String(offset),
     text: `the schema registry cannot use the record at offset ${offset} of _schemas: ${reason}`,
-    ...cure`read it, as an administrator: [[kafka-console-consumer ${toolOptions(target)} --topic _schemas --partition 0 --offset ${offset} --max-messages 1 --formatter-property print.key=true]]. If it is a schema, discarding it leaves the records with its id unreadable. Otherwise: [[npm run provision -- schemas discard ${offset}]]`,
+    ...cure`read it, as an administrator: [[kafka-console-consumer ${toolOptions(target)} --topic _schemas --partition 0 --offset ${offset} --max-messages 1 --formatter-property print.key=true]]. If it is a schema, discarding it leaves the records with its id unreadable. Otherwise: [[${verb(`schemas discard ${offset}`)}]]`,
   }))
 }

@@ -10,7 +10,7 @@ import {
   WITHOUT_MAJORITY,
 } from '../../diagnosis/quorum-problems.ts'
 import type { ToolTarget } from '../../diagnosis/tool-options.ts'
-import { schemaProblems } from '../../diagnosis/schema-problems.ts'
+import { unreadableSchemas } from '../../diagnosis/schema-problems.ts'
 import { counted, inLine, namesOf } from '../../diagnosis/words.ts'
 import type { NodePicture, Picture } from '../picture/picture.ts'
 import type { NodeReport } from './own-node.ts'
@@ -53,7 +53,7 @@ export function clusterProblems(scene: Scene, target?: ToolTarget): Problem[] {
       ...memberProblems(node, scene, hasMajority),
       ...reportedProblems(node, scene),
     ]),
-    ...schemaProblems(
+    ...unreadableSchemas(
       nodes.flatMap(({ report }) => report?.services ?? []),
       target,
     ),

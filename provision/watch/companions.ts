@@ -17,7 +17,7 @@ import { cure } from '../../diagnosis/steps.ts'
 import { askLastWords } from '../commands/last-words.ts'
 import { parseLastWords, type LogLine } from '../commands/log-line.ts'
 import { askHealth, readHealth } from '../commands/companion.ts'
-import { schemaProblems, unreadableIn } from '../../diagnosis/schema-problems.ts'
+import { unreadableSchemas, unreadableIn } from '../../diagnosis/schema-problems.ts'
 import type { MirrorStatus } from '../../common/mirror.ts'
 import { mirrorProblems, mirrorStatusIn } from '../../diagnosis/mirror-problems.ts'
 
@@ -126,7 +126,7 @@ export function companionProblems(cluster: ClusterFacts): Problem[] {
   return [
     ...ofNodes,
     ...COMPANIONS.flatMap((companion) => missingProblems(companion, nodes)),
-    ...schemaProblems(
+    ...unreadableSchemas(
       nodes.flatMap(({ host }) => host?.companions ?? []),
       toolTargetOn(cluster),
     ),

@@ -23,7 +23,7 @@ import { type SymptomFacts, symptomProblems } from './symptoms.ts'
 import { withEvidence } from '../../diagnosis/evidence.ts'
 import { parseLastWords } from '../commands/log-line.ts'
 import { errorLines } from './error-lines.ts'
-import { schemaProblems, type UnreadableRecord } from '../../diagnosis/schema-problems.ts'
+import { unreadableSchemas, type UnreadableRecord } from '../../diagnosis/schema-problems.ts'
 import type { MirrorStatus } from '../../common/mirror.ts'
 import { mirrorProblems } from '../../diagnosis/mirror-problems.ts'
 
@@ -123,7 +123,7 @@ export function diagnoseLocal(facts: LocalFacts): Finding[] {
           why: 'the brokers are not affected.',
           ...run('npm run provision -- apply'),
         })),
-    'the schemas': () => schemaProblems(facts.services ?? [], facts.clients),
+    'the schemas': () => unreadableSchemas(facts.services ?? [], facts.clients),
     'the mirror': () => mirrorProblems(facts.mirror),
     security: () => (facts.isOpened ? [openedProblem(facts.clients?.bootstrap)] : []),
     'the metadata': () =>

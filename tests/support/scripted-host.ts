@@ -2,12 +2,12 @@
  * A fake host for steps whose real hosts are not available here. It answers commands from a table, and
  * records them.
  */
-import { commandLine, type Command } from '../../provision/commands/shell.ts'
+import { commandLine, PRELUDE, type Command } from '../../provision/commands/shell.ts'
 import type { Held, Host, Output, RunOptions } from '../../provision/ssh/host.ts'
 
 export class ScriptedHost implements Host {
   readonly name = 'node 1 (b-1)'
-  /** The text of each command that ran, in order. */
+  /** The text of each command that ran, in order, without the line with which all scripts begin. */
   readonly ran: string[] = []
   /** The text that commands got through stdin. */
   readonly sent: string[] = []
@@ -19,7 +19,7 @@ export class ScriptedHost implements Host {
   }
 
   run(command: Command, { stdin }: RunOptions = {}): Promise<Output> {
-    const text = commandLine(command)
+    const text = commandLine(command).replace(PRELUDE, '')
     this.ran.push(text)
     if (typeof stdin === 'string') this.sent.push(stdin)
     const stdout = this.#answers.find(([pattern]) => pattern.test(text))?.[1] ?? ''

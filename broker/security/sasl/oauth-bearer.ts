@@ -202,8 +202,8 @@ export interface KeySource {
 }
 
 export interface ProviderKeysOptions extends KeySource {
-  /** The setting that has `url`. */
-  readonly setting?: string
+  /** The setting of `sasl.oauthbearer` that has `url`. */
+  readonly setting?: 'issuers'
   /** Where the last keys are kept, for a start while the provider does not answer. */
   readonly copy?: { readonly files: Files; readonly path: string } | undefined
   readonly refreshMs: number
@@ -260,7 +260,7 @@ export class ProviderKeys {
   }
 
   async #load(): Promise<void> {
-    const { url, logger, signal, setting = 'sasl.oauthbearer.jwks.endpoint.url' } = this.#options
+    const { url, logger, signal, setting = 'jwks.endpoint.url' } = this.#options
     try {
       const { keys, bytes } = await fetchKeys(this.#options)
       this.#keys = keys
@@ -272,7 +272,7 @@ export class ProviderKeys {
       this.#failure = message || String(code)
       // The rest of a URL may contain secrets.
       const fields = { url: `${url.protocol}//${url.host}${url.pathname}`, reason: this.#failure }
-      if (!signal.aborted) logger.warn(fields, `cannot fetch the keys at ${setting}`)
+      if (!signal.aborted) logger.warn(fields, `cannot fetch the keys at sasl.oauthbearer.${setting}`)
     }
   }
 

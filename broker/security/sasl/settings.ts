@@ -118,7 +118,7 @@ export class SaslSettings {
         const discovers = entry.jwksUrl === undefined
         return {
           ...entry,
-          keyOf: new ProviderKeys({ ...options, discovers, setting: ISSUERS_SETTING }).keyOf,
+          keyOf: new ProviderKeys({ ...options, discovers, setting: 'issuers' }).keyOf,
         }
       })
       return oauthBearerOfIssuers({ issuers, isKnown, ...timing })

@@ -29,7 +29,7 @@ const UNCHECKED = {
   'starts brokers with the files that they have': 'start stop restart recover-meta',
   'changes only addresses, throttles or a topic of its own': 'set-address rebalance self-test',
   'changes only the named user, key or secret':
-    'add-user remove-user reset-password rotate-certs master-key secrets ui-password alert-secret connector-secret',
+    'add-user remove-user reset-password rotate-certs master-key secrets ui-password sso-secret alert-secret connector-secret',
   'steers other services': 'alert-test silence connector schemas',
   'ends the cluster': 'destroy',
 }
