@@ -9,9 +9,14 @@ import { withSources } from './offer/sources.ts'
 import { offerOf, RELEASES } from './stored/samples.ts'
 
 const TIMEOUT_MS = 300_000
+const ONLY_LISTS = 'it limits only a list, and releases took a mapping'
 /** Intended differences from a release, each with the reason why users lose nothing. */
 const ON_PURPOSE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   all: {
+    'clusterFile > oauth > minItems': ONLY_LISTS,
+    'clusterFile > oauth > maxItems': ONLY_LISTS,
+    'clusterFile > environments.*.oauth > minItems': ONLY_LISTS,
+    'clusterFile > environments.*.oauth > maxItems': ONLY_LISTS,
     'clusterFile > aws.region > pattern': 'it also admits a longer prefix, as in eusc-de-east-1',
     'clusterFile > aws.state.region > pattern': 'it also admits a longer prefix, as in eusc-de-east-1',
   },
