@@ -32,6 +32,8 @@ export interface Finding {
   readonly about?: string
   /** The topics and groups that the texts name. The page hides the names from a visitor who may not describe them. */
   readonly names?: { readonly topics?: readonly string[]; readonly groups?: readonly string[] }
+  /** How many things it covers. Its alert is sent again when that grows. */
+  readonly count?: number
 }
 
 export function isHealthy(findings: readonly Finding[]): boolean {

@@ -27,6 +27,7 @@ function explained(problem: Problem, place: Place): Finding {
     ...(isSymptom && { evidence: [] }),
     ...(about !== undefined && { about }),
     ...(names !== undefined && { names }),
+    ...(problem.count !== undefined && { count: problem.count }),
   }
 }
 

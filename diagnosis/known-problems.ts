@@ -999,6 +999,7 @@ export interface Problem extends Partial<Cure> {
   /** Tells problems of the same kind and node apart, if each needs its own finding. */
   readonly about?: string
   readonly names?: Finding['names']
+  readonly count?: number
   /** In one line. */
   readonly text: string
   /** Marks a symptom whose kind is none, or whose own `cause` lists only what is possible. */

@@ -6,6 +6,7 @@ import { counted } from './words.ts'
 
 const RUNBOOK = 'docs/runbooks/removed-files.md'
 const NAMED_RANGES = 3
+const READ_AGAIN = 'A group that has skipped them reads them later only if you reset its offsets.'
 
 type Report = RemovedRecords & { readonly broker: number }
 
@@ -37,7 +38,10 @@ function missingState(reports: readonly Report[]): string {
   const topics = topicsOf(reports.filter(({ isCompacted }) => isCompacted))
   if (topics.length === 0) return ''
   const groups = topics.includes('__consumer_offsets') ? ' Groups may have lost their committed offsets.' : ''
-  return ` State may be missing in ${topics.slice(0, NAMED_RANGES).join(', ')}: keys can be gone, or have an older value.${groups}`
+  const schemas = topics.includes('_schemas')
+    ? ` Restart no schema registry, because the running ones may have the last copy of the schemas: ${RUNBOOK}#schemas-are-lost`
+    : ''
+  return ` State may be missing in ${topics.slice(0, NAMED_RANGES).join(', ')}: keys can be gone, or have an older value.${groups}${schemas}`
 }
 
 function lostRecords(reports: readonly Report[]): Problem {
@@ -45,6 +49,7 @@ function lostRecords(reports: readonly Report[]): Problem {
   return {
     kind: 'records-lost',
     names: { topics: topicsOf(reports) },
+    count: reports.length,
     text: `records are lost: ${ranges}${more(reports.length - NAMED_RANGES, 'range')}`,
     why: `consumers continue after these offsets.${missingState(reports)}`,
   }
@@ -54,6 +59,7 @@ function incompleteReplicas(reports: readonly Report[]): Problem {
   const worst = reports[0]!
   const { broker, brokers, state, consumers } = worst
   const others = `${brokers.length === 1 ? 'broker' : 'brokers'} ${brokers.join(', ')}`
+  const maySkip = state !== 'copying' && state !== 'no-space'
   const advice =
     state === 'copying'
       ? `wait: broker ${broker} is copying them from ${others}. Remove no files there`
@@ -66,8 +72,12 @@ function incompleteReplicas(reports: readonly Report[]): Problem {
     kind: 'replica-incomplete',
     names: { topics: topicsOf(reports) },
     text: `broker ${broker} lacks ${rangeOf(worst)}${more(reports.length - 1, 'range')}`,
-    ...(consumers === 'wait' && { why: 'no intact replica can lead, so consumers wait at these offsets.' }),
-    ...(consumers === 'skip' && { why: `consumers skip these records.${missingState([worst])}` }),
+    ...(consumers === 'wait' && {
+      why: `no intact replica can lead, so consumers wait at these offsets.${maySkip ? ` They may skip them after 30 s (replica.lag.time.max.ms). ${READ_AGAIN}` : ''}`,
+    }),
+    ...(consumers === 'skip' && {
+      why: `consumers skip these records. ${READ_AGAIN}${missingState([worst])}`,
+    }),
     ...(consumers && state !== 'copying' && { severity: 'critical' }),
     ...say(advice),
   }

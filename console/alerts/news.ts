@@ -134,10 +134,12 @@ function hasFurtherFinding(episode: Episode, trouble: Trouble, moment: Moment): 
   return subjectsIn(told(trouble, episode.severity, episode, moment)).some((one) => !before.includes(one))
 }
 
-/** Whether the alert now covers more groups or more stalled topics, or its warning has become a loss. */
+/** Whether the alert now covers more groups, stalled topics or lost ranges, or its warning has become a loss. */
 function hasGrown({ finding: before }: Episode, { isPresent, findings, sharing }: Trouble): boolean {
-  const { kind, names } = clipped(findings[0]!)
-  const hasMore = sharing !== undefined && names?.groups?.some((group) => !sharing.groups.has(group)) === true
+  const { kind, names, count = 0 } = clipped(findings[0]!)
+  const hasMore =
+    count > (before.count ?? count) ||
+    (sharing !== undefined && names?.groups?.some((group) => !sharing.groups.has(group)) === true)
   const hasSpread =
     kind === 'group-still' && names?.topics?.some((topic) => !before.names?.topics?.includes(topic)) === true
   return isPresent && (hasMore || hasSpread || (LOSSES.has(kind) && !LOSSES.has(before.kind)))

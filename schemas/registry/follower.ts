@@ -116,7 +116,7 @@ export class Follower {
     if (!(await this.#extend(copy, leader)))
       throw new KafkaError(
         'OFFSET_OUT_OF_RANGE',
-        `The first records of ${this.#topic} were deleted, so schemas may be missing. Restore the topic.`,
+        `The first records of ${this.#topic} were deleted, so schemas may be missing. Restore the topic. Do not restart a registry that still works: docs/runbooks/removed-files.md#schemas-are-lost`,
       )
     this.#replace(copy)
   }

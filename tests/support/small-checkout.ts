@@ -75,6 +75,7 @@ export function smallCheckout(folder: string, integrity = 'sha512-x'): SmallChec
     'load-metadata',
     'quorum-members',
     'quorum-view',
+    'oauth-keys',
     'defragment',
     'anonymous-rights',
   ])

@@ -1,4 +1,6 @@
 /** What one console tells, and when. */
+import { findingsOf } from '../../../diagnosis/findings.ts'
+import { removalProblems } from '../../../diagnosis/removal-problems.ts'
 import { wordsOf } from '../../../console/alerts/words.ts'
 import { AlertingConsoles, finding } from '../../support/alerting-consoles.ts'
 
@@ -499,6 +501,25 @@ test('a silent broker must answer for a minute before its alert is over', async 
   expect(cluster.told()).toEqual(['begun broker-silent/3'])
   await cluster.pass(10)
   expect(cluster.told().at(-1)).toBe('over broker-silent/3')
+})
+
+test('the alert of lost records is sent again when further ranges are lost, and not when some are forgotten', async () => {
+  const cluster = await AlertingConsoles.started(1)
+  const place = { kind: 'local', folder: '/b' } as const
+  const lost = {
+    topic: 'orders',
+    offset: 0,
+    endOffset: 9,
+    state: 'lost',
+    brokers: [],
+    isCompacted: false,
+  } as const
+  for (const length of [2, 13, 5]) {
+    const removed = Array.from({ length }, (_, partition) => ({ ...lost, partition }))
+    cluster.findings = findingsOf(removalProblems([{ broker: 1, removed }]), place)
+    await cluster.pass(130)
+  }
+  expect(cluster.told()).toEqual(['begun records-lost/cluster', 'worse records-lost/cluster'])
 })
 
 test("a group's open alert does not hide that it stands still in a further topic", async () => {

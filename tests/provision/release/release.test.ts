@@ -70,6 +70,7 @@ test('a release has only the broker, the tools, the host programs, their imports
     'provision/on-host/bucket-metrics.ts',
     'provision/on-host/defragment.ts',
     'provision/on-host/load-metadata.ts',
+    'provision/on-host/oauth-keys.ts',
     'provision/on-host/plan-program.ts',
     'provision/on-host/probe.ts',
     'provision/on-host/quorum-members.ts',
