@@ -55,7 +55,7 @@ export class ReaderJobs {
       over.signal.addEventListener('abort', () => reader.cancel(id, over.signal.reason))
       for (let order: Order = { id, job }; ; order = { id, step: 'next' }) {
         // A tail outlasts a token.
-        const token = await visit.token?.()
+        const token = visit.token && (await visit.token())
         over.signal.throwIfAborted()
         unlessSoon(() =>
           reader.kill(

@@ -123,6 +123,13 @@ const MISTAKES: readonly Mistake[] = [
     command: () =>
       say('get the client a new token. If that fails too, check the clocks, and oauth in cluster.yaml'),
   },
+  {
+    kind: 'client-login-fails',
+    said: /^login failed: no ACL names/,
+    cause: 'the token is valid, but neither its user nor one of its teams has a permission.',
+    command: () =>
+      say('if the user should have access, add it or its team to users or teams in cluster.yaml, and apply'),
+  },
   { kind: 'client-login-fails', said: /^login failed: ./ },
 ]
 
