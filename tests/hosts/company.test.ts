@@ -37,10 +37,7 @@ await describeWith(both(hostsWithEtcd, chromium), "a company's hosts", ([needed,
 
   /** Does what update-ca-certificates does, which the image lacks. */
   function trustCompany(id: number): Promise<string> {
-    return used.trial.onHost(
-      id,
-      `mkdir -p /etc/ssl/certs; echo '${authority.certificate}' > /etc/ssl/certs/company.pem`,
-    )
+    return used.trial.onHost(id, `echo '${authority.certificate}' > /etc/ssl/certs/company.pem`)
   }
 
   async function signIn(): Promise<Page> {

@@ -321,6 +321,8 @@ async function prepare(
     'home/ubuntu/.ssh/authorized_keys': await readFile(`${identityFile}.pub`, 'utf8'),
   })
   await execa('chroot', [host.root, 'chown', '-R', 'ubuntu:ubuntu', '/home/ubuntu/.ssh'])
+  // A cloud image has this folder. Without it, Node prints a warning at each start.
+  await mkdir(path.join(host.root, 'etc/ssl/certs'), { recursive: true, mode: 0o755 })
   if (host.isHardened) await harden(host.root)
   await execa('systemd-machine-id-setup', [`--root=${host.root}`])
   const key = path.join(host.root, 'etc/ssh/ssh_host_ed25519_key')
