@@ -15,6 +15,7 @@ import { claimSubnet, type KeptHosts, subnetOf } from './systemd-hosts.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '../..')
 const PREFIX = 'hosts-cluster-'
+const HOST_MAKERS = ['tests/support/systemd-hosts.ts', 'tests/support/hardened-host.ts']
 
 /** Returns a cluster whose subnet is free in this network namespace. Makes one where there is none. */
 export async function keptCluster(
@@ -67,7 +68,7 @@ async function digestOf(image: HostsImage, etcd: EtcdProgram): Promise<string> {
   const hash = createHash('sha256')
     .update(image.root)
     .update(await readFile(etcd.path))
-  for (const name of CHECKOUT) {
+  for (const name of [...CHECKOUT, ...HOST_MAKERS]) {
     const place = path.join(ROOT, name)
     const files = (await stat(place)).isFile() ? [place] : await filesBelow(place)
     for (const file of files) hash.update(path.relative(ROOT, file)).update(await readFile(file))
