@@ -39,7 +39,7 @@ function missingState(reports: readonly Report[]): string {
   if (topics.length === 0) return ''
   const groups = topics.includes('__consumer_offsets') ? ' Groups may have lost their committed offsets.' : ''
   const schemas = topics.includes('_schemas')
-    ? ` Restart no schema registry, because the running ones may have the last copy of the schemas: ${RUNBOOK}#schemas-are-lost`
+    ? ` A running schema registry may have the last copy of the schemas. Before you restart one, follow ${RUNBOOK}#schemas-are-lost`
     : ''
   return ` State may be missing in ${topics.slice(0, NAMED_RANGES).join(', ')}: keys can be gone, or have an older value.${groups}${schemas}`
 }

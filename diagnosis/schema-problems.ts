@@ -6,6 +6,8 @@ import { toolOptions, type ToolTarget } from './tool-options.ts'
 export interface UnreadableRecord {
   readonly offset: number
   readonly reason: string
+  /** It stands for the first records of the topic, which are gone. */
+  readonly isDeleted?: true
 }
 
 /** Takes the body of any service's answer. */
@@ -36,10 +38,21 @@ export function unreadableSchemas(
   const byOffset = new Map(
     services.flatMap(({ unreadable = [] }) => unreadable).map((one) => [one.offset, one]),
   )
-  return Array.from(byOffset.values(), ({ offset, reason }) => ({
-    kind: 'schemas-unreadable',
-    about: String(offset),
-    text: `the schema registry cannot use the record at offset ${offset} of _schemas: ${reason}`,
-    ...cure`read it, as an administrator: [[kafka-console-consumer ${toolOptions(target)} --topic _schemas --partition 0 --offset ${offset} --max-messages 1 --formatter-property print.key=true]]. If it is a schema, discarding it leaves the records with its id unreadable. Otherwise: [[${verb(`schemas discard ${offset}`)}]]`,
-  }))
+  return Array.from(byOffset.values(), ({ offset, reason, isDeleted }) =>
+    isDeleted
+      ? {
+          kind: 'schemas-unreadable',
+          about: 'deleted',
+          text: `the schema registry lacks the first records of _schemas: ${reason}`,
+          cause: 'most likely its files were removed from all replicas.',
+          why: 'the registry serves the remaining schemas, but takes no new one. Consumers cannot decode records with a lost schema.',
+          ...cure`if the cluster has a bucket, restore the topic: docs/runbooks/removed-files.md#schemas-are-lost. Otherwise continue with the remaining schemas, which deletes nothing: [[${verb('schemas rewrite')}]]`,
+        }
+      : {
+          kind: 'schemas-unreadable',
+          about: String(offset),
+          text: `the schema registry cannot use the record at offset ${offset} of _schemas: ${reason}`,
+          ...cure`read it, as an administrator: [[kafka-console-consumer ${toolOptions(target)} --topic _schemas --partition 0 --offset ${offset} --max-messages 1 --formatter-property print.key=true]]. If it is a schema, discarding it leaves the records with its id unreadable. Otherwise: [[${verb(`schemas discard ${offset}`)}]]`,
+        },
+  )
 }

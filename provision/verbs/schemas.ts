@@ -1,6 +1,7 @@
-/** `schemas` lists the subjects of the schema registry, imports another registry, and discards an unreadable record. */
+/** `schemas` lists the subjects of the schema registry, imports another registry, and repairs its topic. */
 import { Argument, Option } from 'commander'
 
+import { counted } from '../../diagnosis/words.ts'
 import type { Registry } from '../../schemas/registry/import.ts'
 import type { Version } from '../../schemas/registry/records.ts'
 import type { RegistryAnswer, RegistryCall } from '../on-host/registry-call.ts'
@@ -25,9 +26,10 @@ export const schemas = verb<Options>({
   description:
     "list shows each subject with its latest version. import URL copies all schemas and settings of a registry with Confluent's API, and keeps " +
     'their ids and versions. It writes nothing if an id means another schema here, and you can repeat it. ' +
-    'discard OFFSET lets the registry continue without a record of _schemas that it cannot read.',
+    'discard OFFSET lets the registry continue without a record of _schemas that it cannot read. ' +
+    'rewrite writes all schemas that the registry has in memory to _schemas again, after that topic has lost records. It deletes nothing.',
   arguments: [
-    new Argument('<action>', 'what to do').choices(['list', 'import', 'discard']),
+    new Argument('<action>', 'what to do').choices(['list', 'import', 'discard', 'rewrite']),
     new Argument('[what]', 'the URL for import, or the offset for discard'),
   ],
   options: [
@@ -49,6 +51,8 @@ async function perform(place: Place, options: Options, [action, what]: readonly 
       '--dry-run and --command-config are only for: npm run provision -- schemas import URL',
     )
   if (action === 'list') return withRegistry(place, options, undefined, list)
+  if (action === 'rewrite')
+    return withRegistry(place, options, 'write the schemas to _schemas again', rewrite)
   if (action === 'discard') {
     if (!/^\d{1,15}$/.test(what ?? ''))
       throw new UsageError(
@@ -90,6 +94,12 @@ async function list(ours: Registry): Promise<Outcome> {
     text: lines.join('\n') || 'The registry has no schemas.',
     json: { ok: true, subjects },
   }
+}
+
+async function rewrite(ours: Registry): Promise<Outcome> {
+  const { versions } = (await ours.request('POST', '/rewrite', {})) as { versions: number }
+  const text = `The registry wrote its ${counted(versions, 'version')} to _schemas again, and takes new schemas. The ids of lost schemas are not given again.`
+  return { exitCode: EXIT_CODES.done, text, json: { ok: true, versions } }
 }
 
 async function importFrom(source: Registry, ours: Registry, isTrial: boolean): Promise<Outcome> {

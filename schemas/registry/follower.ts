@@ -11,19 +11,43 @@ import { Leader, OWN_HEADER, type Position } from './topic.ts'
 /** After a longer pause, compaction may have removed tombstones that the registry has not seen. */
 const LONGEST_PAUSE_MS = 3_600_000
 
+export const LOST_SCHEMAS = 'docs/runbooks/removed-files.md#schemas-are-lost'
+
 /** The state after the records before `position`. */
 class Copy {
   readonly state: State
   readonly topicId: string | undefined
-  position: Position = { offset: 0, epoch: -1 }
+  /** The offset from which it was read. */
+  readonly from: number
+  position: Position
+  /** The log's first offset at the last reading. */
+  logStart = 0
+  /** The topic's records from this offset on have all that this copy has. */
+  #savedFrom: number
   hasForeignRecords = false
   /** The offset after the last record of one of our registries. */
   ownEnd = 0
   readMs = Date.now()
 
-  constructor(level: Level | undefined, topicId?: string) {
+  constructor(level: Level | undefined, topicId?: string, from = 0) {
     this.state = new State(level)
     this.topicId = topicId
+    this.from = this.#savedFrom = from
+    this.position = { offset: from, epoch: -1 }
+  }
+
+  /** It has read all records that are needed. */
+  get isWhole(): boolean {
+    return this.from <= this.state.neededFrom
+  }
+
+  /** It has records that the topic has lost. */
+  get hasLostRecords(): boolean {
+    return this.isWhole && this.logStart > this.#savedFrom
+  }
+
+  noteRewrite(start: number): void {
+    this.#savedFrom = start
   }
 }
 
@@ -107,18 +131,30 @@ export class Follower {
     }
   }
 
-  /** A new copy serves only when it is whole. */
+  /** A new copy serves only after it has been read to the end. It never replaces the last copy of lost records. */
   async #readFrom(leader: Leader): Promise<void> {
-    const { topicId, readMs } = this.#copy
-    const isUsable = topicId === leader.topicId && Date.now() - readMs < LONGEST_PAUSE_MS
-    if (isUsable && (await this.#extend(this.#copy, leader))) return
-    const copy = new Copy(this.#level, leader.topicId)
-    if (!(await this.#extend(copy, leader)))
+    const present = this.#copy
+    const isSameTopic = present.topicId === leader.topicId
+    const isUsable = isSameTopic && Date.now() - present.readMs < LONGEST_PAUSE_MS
+    if (isUsable && (await this.#extend(present, leader))) return
+    const copy = new Copy(this.#level, leader.topicId, await leader.start())
+    await this.#readAll(copy, leader)
+    if (copy.isWhole || !isSameTopic || !present.isWhole) return this.#replace(copy)
+    if (present.position.offset < copy.from)
       throw new KafkaError(
         'OFFSET_OUT_OF_RANGE',
-        `The first records of ${this.#topic} were deleted, so schemas may be missing. Restore the topic. Do not restart a registry that still works: docs/runbooks/removed-files.md#schemas-are-lost`,
+        `Offsets ${present.position.offset} to ${copy.from - 1} of ${this.#topic} were deleted before this registry could read them. See ${LOST_SCHEMAS}`,
       )
-    this.#replace(copy)
+    present.position = { offset: copy.from, epoch: -1 }
+    await this.#readAll(present, leader)
+  }
+
+  async #readAll(copy: Copy, leader: Leader): Promise<void> {
+    if (!(await this.#extend(copy, leader)))
+      throw new KafkaError(
+        'OFFSET_NOT_AVAILABLE',
+        `Records of ${this.#topic} were deleted during the reading.`,
+      )
   }
 
   #replace(copy: Copy): void {
@@ -139,6 +175,7 @@ export class Follower {
       const read = await leader.read(copy.position)
       if (read === undefined) return false
       end ??= read.end
+      copy.logStart = read.start
       if (read.batches.length === 0 && copy.position.offset < end)
         throw new KafkaError('OFFSET_NOT_AVAILABLE', `The leader of ${this.#topic} sent no records.`)
       for (const batch of read.batches) this.#take(copy, batch)

@@ -7,15 +7,26 @@ export interface Health {
   readonly subjects: number
   readonly schemas: number
   readonly highestId: number
-  readonly unreadable: readonly { readonly offset: number; readonly reason: string }[]
+  /** With `isDeleted`, an item stands for the first records of the topic. */
+  readonly unreadable: readonly {
+    readonly offset: number
+    readonly reason: string
+    readonly isDeleted?: true
+  }[]
 }
 
 const SHOWN_UNREADABLE = 10
 
-export function healthOf({ state, follower: { isLoaded, failure } }: Store): Health {
-  const unreadable = state.unreadable
-    .slice(0, SHOWN_UNREADABLE)
-    .map(({ offset, reason }) => ({ offset, reason }))
+export function healthOf({ state, follower: { isLoaded, failure, copy } }: Store): Health {
+  const deleted = {
+    offset: 0,
+    reason: `offsets 0 to ${copy.from - 1} were deleted`,
+    isDeleted: true,
+  } as const
+  const unreadable = [
+    ...(copy.isWhole ? [] : [deleted]),
+    ...state.unreadable.slice(0, SHOWN_UNREADABLE).map(({ offset, reason }) => ({ offset, reason })),
+  ]
   const whenLoaded = failure ? 'serves from memory' : unreadable.length > 0 ? 'only reads' : 'ready'
   const { counts, highestId } = state
   return {
@@ -45,7 +56,11 @@ export function metricsOf(
     ),
     ...metric('subjects', 'Subjects, with the soft-deleted ones.', state.counts.subjects),
     ...metric('ids', 'Ids that have a schema.', state.counts.schemas),
-    ...metric('unreadable_records', 'Records of the topic that stop all changes.', state.unreadable.length),
+    ...metric(
+      'unreadable_records',
+      'Records of the topic that stop all changes.',
+      state.unreadable.length + Number(!follower.copy.isWhole),
+    ),
     ...metric('changes_total', 'Changes that this registry has written.', counts.written),
     ...metric(
       'conflicts_total',

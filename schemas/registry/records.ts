@@ -60,6 +60,8 @@ export interface UsedId {
   readonly digest?: string
   /** Equal for all spellings of that schema. Release 0.4 did not write it. */
   readonly identity?: string | undefined
+  /** The records before this offset are not needed. A rewrite ends with this record. */
+  readonly start?: number
 }
 
 /** The subject null stands for all subjects. The value null is a tombstone. */
@@ -84,7 +86,8 @@ export function schemaEntry(value: Version): Entry {
 
 /** Other registries pass over a NOOP record. */
 export function usedIdEntry(value: UsedId): Entry {
-  return { keytype: 'NOOP', subject: OWN_NOOP + (value.digest === undefined ? 'highest' : value.id), value }
+  const name = value.digest === undefined ? (value.start === undefined ? 'highest' : 'start') : value.id
+  return { keytype: 'NOOP', subject: OWN_NOOP + name, value }
 }
 
 /** Compaction compares the bytes of keys, so the order of the fields matters. */
@@ -147,7 +150,7 @@ const IS_VALID: Readonly<Record<Entry['keytype'], (value: Fields) => boolean>> =
   MODE: ({ mode }) => MODES.includes(mode as Mode),
   DELETE_SUBJECT: ({ version }) => isNumber(version, 0),
   CLEAR_SUBJECT: () => true,
-  NOOP: ({ id }) => isNumber(id, 0),
+  NOOP: ({ id, start = 0 }) => isNumber(id, 0) && Number.isSafeInteger(start),
 }
 
 export function isInContext(subject: string | null): boolean {

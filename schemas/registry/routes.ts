@@ -1,6 +1,7 @@
-/** The paths of Confluent's API, each with the right that it needs. `/import` and `/unreadable` are our own. */
+/** The paths of Confluent's API, each with the right that it needs. `/import`, `/rewrite` and `/unreadable` are our own. */
 import type { Logger } from '../../common/runtime/logger.ts'
 import { SCHEMA_TYPES } from '../formats/load.ts'
+import { rewrite } from './rewrite.ts'
 import { type Caller, demand, lacksRight } from './access.ts'
 import { adopt } from './adoption.ts'
 import {
@@ -198,6 +199,10 @@ export const ROUTES: Readonly<Record<string, Route>> = {
       for (const version of parcel.versions) versions.push(await withStoredText(state, call.judge, version))
       return adopt(state, { ...parcel, versions }, flag(call, 'trial'))
     })
+  },
+  'POST /rewrite': async (call) => {
+    await altered(call, null)
+    return { versions: await rewrite(call.store) }
   },
   'DELETE /unreadable/*': async (call, offset) => {
     await altered(call, null)

@@ -92,7 +92,7 @@ export class RestServer {
         warn: (text: string) => void response.setHeader('Warning', `299 - "${text}"`),
       }
       const answer = await route(call, ...named)
-      if (method === 'PUT' || method === 'DELETE' || path === '/import')
+      if (method === 'PUT' || method === 'DELETE' || path === '/import' || path === '/rewrite')
         this.#parts.logger.info({ user: caller.name, method, url }, 'changed')
       return answer
     } catch (error) {

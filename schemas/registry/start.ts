@@ -11,6 +11,7 @@ import type { PasswordLogin } from '../../common/security/log-in.ts'
 import { ANYBODY, Logins } from './access.ts'
 import { JudgeThread } from './judge.ts'
 import type { Level } from './records.ts'
+import { rewrite } from './rewrite.ts'
 import { RestServer } from './server.ts'
 import { Store } from './store.ts'
 
@@ -82,10 +83,20 @@ export async function startRegistry(options: RegistryOptions): Promise<RunningRe
       () => ready.resolve(),
       () => {},
     )
+  let refusal: string | undefined
+  const heal = async (): Promise<void> => {
+    if (!store.follower.copy.hasLostRecords) return
+    try {
+      logger.warn({ topic, versions: await rewrite(store) }, 'the topic had lost records; wrote them again')
+    } catch (error) {
+      if (refusal !== String(error)) logger.error({ topic, error }, 'cannot write the lost records again')
+      refusal = String(error)
+    }
+  }
   const stopFollowing = repeat(
     systemClock,
     () => (store.follower.isLoaded && !store.follower.failure ? FOLLOW_MS : RETRY_MS),
-    follow,
+    () => follow().then(heal),
   )
   const servers: HttpServer[] = []
   const stop = async (): Promise<void> => {

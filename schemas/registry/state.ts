@@ -10,7 +10,9 @@ import {
   type Mode,
   type RawRecord,
   recordOf,
+  schemaEntry,
   type UsedId,
+  usedIdEntry,
   type Version,
 } from './records.ts'
 
@@ -27,6 +29,8 @@ export class State {
   readonly defaultLevel: Level
   /** No id up to this one is given to a new schema. */
   highestId = 0
+  /** The topic needs its records from this offset on. A rewrite raises it. */
+  neededFrom = 0
   readonly configs = new Map<string | null, Config>()
   readonly modes = new Map<string | null, Mode>()
   /** The digests of the schema that each id had before it was deleted for good. */
@@ -59,6 +63,20 @@ export class State {
 
   get unreadable(): Unreadable[] {
     return [...this.#unreadable.values()]
+  }
+
+  /** The entries that add up to this state. A schema comes before the schemas that refer to it. */
+  get entries(): Entry[] {
+    const versions = [...this.#subjects.values()].flat().sort((a, b) => a.id - b.id)
+    return [
+      ...versions.map(schemaEntry),
+      ...Array.from(this.configs, ([subject, value]) => ({ keytype: 'CONFIG', subject, value }) as const),
+      ...Array.from(
+        this.modes,
+        ([subject, mode]) => ({ keytype: 'MODE', subject, value: { mode } }) as const,
+      ),
+      ...Array.from(this.formerIds.values(), usedIdEntry),
+    ]
   }
 
   /** In ascending order. */
@@ -145,6 +163,7 @@ export class State {
         return
       case 'NOOP':
         this.highestId = Math.max(this.highestId, entry.value?.id ?? 0)
+        this.neededFrom = Math.max(this.neededFrom, entry.value?.start ?? 0)
         if (entry.value?.digest !== undefined) this.formerIds.set(entry.value.id, entry.value)
     }
   }

@@ -8,7 +8,7 @@ import type { Cluster } from '../../client/cluster.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import { OTHER_REGISTRIES_GROUP } from '../../common/schemas-topic.ts'
-import { Follower } from './follower.ts'
+import { Follower, LOST_SCHEMAS } from './follower.ts'
 import { highestUsedId, reservationFor } from './ids.ts'
 import { type Entry, type Level, type RawRecord, usedIdEntry } from './records.ts'
 import { Refusal } from './refusal.ts'
@@ -21,6 +21,8 @@ export interface Decision<Answer> {
   readonly entries?: readonly Entry[]
   /** Replaces an unreadable record. Only such a decision is written while the topic has one. */
   readonly repair?: RawRecord
+  /** Only such a decision is written while the registry lacks records that the topic has lost. */
+  readonly isRewrite?: boolean
 }
 
 export type Decide<Answer> = (state: State) => Decision<Answer> | Promise<Decision<Answer>>
@@ -143,7 +145,7 @@ export class Store {
     sent: Sent<Answer>[],
   ): Promise<Decision<Answer> | undefined> {
     // Records that arrive during the decision move the log's end away from this position, so the append fails then.
-    const { state, position, hasForeignRecords, ownEnd } = this.follower.copy
+    const { state, position, hasForeignRecords, ownEnd, isWhole, from } = this.follower.copy
     const decision = await decide(state)
     const { answer, entries = [], repair } = decision
     const records = repair === undefined ? state.recordsOf(entries) : [repair]
@@ -153,6 +155,12 @@ export class Store {
       return undefined
     }
     if (repair === undefined) this.#mustBeReadable(state)
+    if (repair === undefined && !decision.isRewrite && !isWhole)
+      throw new Refusal(
+        'store',
+        `The registry only reads, because offsets 0 to ${from - 1} of ${this.#options.topic} were deleted, and their schemas are missing. ` +
+          `Restore the topic: ${LOST_SCHEMAS}. To continue without these schemas, type: brokerkit schemas rewrite`,
+      )
     await this.#mustBeOnlyWriter(leader, hasForeignRecords)
     const reserved = await leader.guard()
     const known = Math.max(state.highestId, this.follower.formerHighestId)
@@ -162,7 +170,8 @@ export class Store {
       reserved,
       lastEpoch: position.epoch,
       epoch: leader.epoch,
-      endsForeign,
+      // The lost records may have had the highest id, too.
+      endsForeign: endsForeign || !isWhole,
     })
     if (used > state.highestId || endsForeign) {
       await leader.append(state.recordsOf([usedIdEntry({ id: used })]), position.offset)

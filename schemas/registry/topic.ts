@@ -24,6 +24,7 @@ const REPLICATION_TIMEOUT_MS = 4000
 const TOPIC_RESOURCE = 2
 const TOPIC_SOURCE = 1
 const LATEST = -1
+const EARLIEST = -2
 
 /** The end of what a reader has read, and the leader epoch of its last batch. */
 export interface Position {
@@ -67,13 +68,25 @@ export class Leader {
 
   /** Fails while a new leader may still hide records that the former leader has acknowledged. */
   async mustKnowItsEnd(): Promise<void> {
-    const partitions = [{ partitionIndex: 0, currentLeaderEpoch: this.epoch, timestamp: LATEST }]
+    await this.#offsetAt(LATEST)
+  }
+
+  /** The log's first offset. Compaction leaves it at 0, so a higher one means that records were deleted. */
+  start(): Promise<number> {
+    return this.#offsetAt(EARLIEST)
+  }
+
+  async #offsetAt(timestamp: number): Promise<number> {
+    const partitions = [{ partitionIndex: 0, currentLeaderEpoch: this.epoch, timestamp }]
     const request = { replicaId: -1, isolationLevel: 0, topics: [{ name: this.#name, partitions }] }
-    checked((await this.#connection.request(ListOffsets, request)).topics[0]!.partitions[0]!)
+    return checked((await this.#connection.request(ListOffsets, request)).topics[0]!.partitions[0]!).offset
   }
 
   /** Returns undefined if the log no longer has what the reader has read. */
-  async read({ offset, epoch }: Position): Promise<{ batches: BatchView[]; end: number } | undefined> {
+  async read({
+    offset,
+    epoch,
+  }: Position): Promise<{ batches: BatchView[]; start: number; end: number } | undefined> {
     const asked = {
       partition: 0,
       currentLeaderEpoch: this.epoch,
@@ -97,8 +110,12 @@ export class Leader {
         'CORRUPT_MESSAGE',
         `The broker reports offset ${offset} of ${this.#name} as damaged. See docs/runbooks/damaged-records.md.`,
       )
-    const { records, highWatermark } = checked(found)
-    return { batches: records === null ? [] : splitBatches(records), end: highWatermark }
+    const { records, logStartOffset, highWatermark } = checked(found)
+    return {
+      batches: records === null ? [] : splitBatches(records),
+      start: logStartOffset,
+      end: highWatermark,
+    }
   }
 
   /** Appends the records as one batch if the log ends at `offset`. Returns false if it ends elsewhere. */

@@ -1,5 +1,5 @@
 /** `schemas: true` on a secure cluster on this machine, by the command line. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { Cluster, Producer } from '../../../client/api.ts'
@@ -60,4 +60,24 @@ test('clients find it in their settings, the verb imports, and doctor names an u
   await obey(discard!, cwd)
   expect(await isNamed()).toBe(false)
   expect(await run('schemas list')).toMatch(/^old-value.*\norders-value/)
+}, 600_000)
+
+test("after the schemas' files were removed, doctor's command lets the registry take schemas again", async () => {
+  await run('stop')
+  const files = globSync(path.join(folder, '**/_schemas-0/*.log'))
+  expect(files).not.toEqual([])
+  for (const file of files) rmSync(file)
+  await attempt('--json')
+  const named = async (): Promise<Finding | undefined> => {
+    const { findings } = JSON.parse((await attempt('doctor --json')).stdout) as { findings: Finding[] }
+    return findings.find(({ kind }) => kind === 'schemas-unreadable')
+  }
+  await waitUntil(async () => (await named()) !== undefined, 'doctor names the loss', 120_000)
+  expect(await obey(commandsIn((await named())!)[0]!, path.dirname(folder))).toContain('takes new schemas')
+  expect(await named()).toBeUndefined()
+  const settings = readClientProperties(path.join(folder, 'shop.properties'))
+  const registry = new SchemaRegistry((await registryOptionsOf(settings))!)
+  expect(await registry.request('POST', '/subjects/orders-value/versions', { schema: fixed(3) })).toEqual({
+    id: 101,
+  })
 }, 600_000)
