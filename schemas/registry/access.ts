@@ -135,6 +135,7 @@ class User implements Caller {
   altersCluster = false
   readonly #options: ClusterOptions
   readonly #expiresMs: number
+  readonly #hasToken: boolean
   readonly #topics = new Map<string, { operations: number; askedMs: number }>()
   #cluster: Cluster | undefined
   #idle: NodeJS.Timeout | undefined
@@ -149,6 +150,7 @@ class User implements Caller {
       'user' in login
         ? login.user
         : `of this token${typeof email === 'string' ? ` (${shortened(email)})` : ''}`
+    this.#hasToken = 'token' in login
     this.#expiresMs = typeof exp === 'number' ? exp * 1000 : Infinity
     this.#options = {
       ...kafka,
@@ -202,7 +204,12 @@ class User implements Caller {
     if (/SASL/.test(error.error)) {
       this.#confirmedMs = -Infinity
       this.disconnect()
-      throw new Refusal('noLogin', `The cluster has rejected the credentials of the user ${this.name}.`)
+      // Only for a token does the broker give a reason.
+      const reason = this.#hasToken ? ` ${error.text}` : ''
+      throw new Refusal(
+        'noLogin',
+        `The cluster has rejected the credentials of the user ${this.name}.${reason}`,
+      )
     }
     this.#isOutage = true
     if (!hasFormerAnswer)

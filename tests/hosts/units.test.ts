@@ -2,6 +2,8 @@
  * The systemd units on three hosts: their sandbox, log rotation, the watchdog, reboots of one host and of all hosts, and missing
  * volumes. The tests build on each other, in this order.
  */
+import { readFileSync } from 'node:fs'
+
 import { hostsStatus } from '../../provision/watch/status.ts'
 import { ext4Disks } from '../setup/small-disks.ts'
 import { lookAtPage } from '../support/hosts-console.ts'
@@ -60,6 +62,14 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'units on three hosts', ([nee
       'Permission denied',
     )
     expect(await used.trial.onHost(1, `${inside} systemctl is-active broker 2>&1`)).toBe('active')
+  })
+
+  test("the console runs with the manual's drop-in for systemd 247", async () => {
+    const manual = readFileSync(`${import.meta.dirname}/../../docs/platforms.md`, 'utf8')
+    await used.trial.onHost(2, /^for unit in console[^`]+/m.exec(manual)![0])
+    await used.trial.onHost(2, 'systemctl daemon-reload; systemctl restart console')
+    expect(await used.trial.property(2, 'console', 'UMask')).toBe('0066')
+    await used.trial.waitUntilHealthy()
   })
 
   test('ui shows three nodes', async () => {

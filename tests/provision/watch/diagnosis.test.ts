@@ -963,6 +963,11 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     { command: expect.stringContaining('a new token') },
   ],
   [
+    'client-login-fails',
+    logged({ msg: 'login failed', reason: 'no ACL names User:sso:ann or a team.' }),
+    { cause: expect.stringContaining('the token is valid') },
+  ],
+  [
     'volume-locked',
     facts(
       host({ locked: 'key' }, { [BROKER_UNIT]: unit({ active: 'inactive', sub: 'dead', isRefused: true }) }),

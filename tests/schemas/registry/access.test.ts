@@ -109,6 +109,14 @@ test('a token has the rights of its user', async () => {
   expect([await status('reader'), await status('stranger')]).toEqual([200, 403])
 })
 
+test('a refused token gets the reason of the broker', async () => {
+  const token = provider.token({ aud: 'another' })
+  const response = await fetch(`${registry.url}/subjects`, { headers: { authorization: `Bearer ${token}` } })
+  const text = await response.text()
+  expect([response.status, text]).toEqual([401, expect.stringContaining('claim aud')])
+  expect(text).not.toContain(token)
+})
+
 test('a referenced schema is readable through the subject that refers to it', async () => {
   const user = { schema: '["null","F"]', references: [{ name: 'F', subject: 'shared/f', version: 1 }] }
   await as('admin', 'POST /subjects/shared%2Ff/versions', { schema: fixed(2) })
