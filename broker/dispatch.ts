@@ -26,6 +26,7 @@ import { unsupportedVersion } from './handlers/api-versions.ts'
 import type { BrokerParts, RequestContext } from './handlers/context.ts'
 import { OWN_ROUTES, type Route, ROUTES } from './handlers/registry.ts'
 import { auditChanges } from './handlers/support/audit-summaries.ts'
+import type { Client } from './handlers/support/clients.ts'
 import { RequestBudget, TooCostlyError } from './handlers/support/request-budget.ts'
 import { throttled } from './handlers/support/throttling.ts'
 import type { Metrics, RequestOutcome } from '../common/runtime/metrics.ts'
@@ -53,6 +54,11 @@ export function createDispatch(
   metrics: Metrics,
   onRefused?: (refused: Refused) => void,
 ): Dispatch {
+  const report = (refused: Refused, { client, logger }: RequestContext): void => {
+    client?.refused(refused)
+    logger.debug(refused, 'request refused')
+    onRefused?.(refused)
+  }
   return async (frame, connection) => {
     const session = parts.security.sessions.of(connection)
     if (session.login?.expectsBareFrame === true) return answerBareFrame(session.login, frame)
@@ -63,8 +69,9 @@ export function createDispatch(
       return refuseVersion(prefix, session)
     }
     const { api } = route
-    const { clock, quotas } = parts
+    const { clock } = parts
     const startedMs = clock.monotonicMs()
+    const queueMs = startedMs - (connection.receivedMs?.() ?? startedMs)
     const clientId = decodeClientId(reader, includesVersion(api.flexible, prefix.apiVersion)) ?? ''
     if (!session.admits(api, clientId)) return 'close'
     // Before the login, it is unknown whose quotas apply.
@@ -72,23 +79,27 @@ export function createDispatch(
     const budget = new RequestBudget(session.identity.isBroker)
     const decoded = decodeBody(frame, reader.position, route, prefix.apiVersion, budget)
     const request = decoded instanceof Promise ? await decoded : decoded
-    const context = contextOf(parts, connection, session, prefix.apiVersion, clientId, budget)
+    // Before that, the client's user or library is not known.
+    const isKnown = !isLoggingIn && api !== ApiVersions
+    const client = isKnown ? parts.clients?.request(connection, session, clientId, startedMs) : undefined
+    const context = contextOf(parts, connection, session, prefix.apiVersion, clientId, budget, client)
     let busyMs = 0
     let outcome: RequestOutcome = 'answered'
     // The audit log reports failed logins, with reasons that the client must not see.
-    const report = isLoggingIn || session.identity.isBroker ? undefined : onRefused
+    const isReported = !isLoggingIn && !session.identity.isBroker
     const answer = (response: unknown, reason?: string): Answer | Promise<Answer> => {
       parts.traffic.countError((response as { errorCode?: number } | null)?.errorCode ?? 0)
       const told = isLoggingIn ? response : throttled(route, request, response, frame.length, busyMs, context)
       if (told === null) return null
-      if (report && !context.signal.aborted)
-        for (const refused of refusalsIn(api, request, told, context, reason)) report(refused)
+      if (isReported && !context.signal.aborted)
+        for (const refused of refusalsIn(api, request, told, context, reason)) report(refused, context)
       return encodeAnswer(api, prefix, told, budget)
     }
     try {
       const handled = route.handle(request, context)
-      if (quotas.active) busyMs = clock.monotonicMs() - startedMs
+      busyMs = clock.monotonicMs() - startedMs
       const response = await handled
+      context.waitedMs ??= handled instanceof Promise ? clock.monotonicMs() - startedMs - busyMs : 0
       if (response === null) outcome = 'unanswered'
       else if (route.audit !== undefined) auditChanges(context, api.name, route.audit(request, response))
       const answered = answer(response)
@@ -102,13 +113,47 @@ export function createDispatch(
       if (refusal === null || !(error instanceof KafkaError)) outcome = 'failed'
       const known = error instanceof KafkaError ? error : undefined
       if (refusal !== null) return await answer(refusal, known?.detail)
-      if (known) report?.(silentRefusal(api, request, known, context))
+      if (known && isReported) report(silentRefusal(api, request, known, context), context)
       return 'close'
     } finally {
       budget.release()
-      metrics.countRequest(api.name, outcome, clock.monotonicMs() - startedMs)
+      const tookMs = clock.monotonicMs() - startedMs
+      metrics.countRequest(api.name, outcome, tookMs)
+      countPhases(metrics, api.name, queueMs, tookMs, context)
     }
   }
+}
+
+function countPhases(
+  metrics: Metrics,
+  api: string,
+  queueMs: number,
+  tookMs: number,
+  context: RequestContext,
+): void {
+  const { waitedMs: remoteMs = 0, throttledMs: throttleMs = 0 } = context
+  const localMs = tookMs - remoteMs
+  const all = metrics.phasesMs(api)
+  all.queue += queueMs
+  all.local += localMs
+  all.remote += remoteMs
+  all.throttle += throttleMs
+  if (context.logThreshold?.level !== 'trace') return
+  const { apiVersion, clientId, clientHost: client, identity, logger } = context
+  const times = Object.entries({ queueMs, localMs, remoteMs, throttleMs }).map(([name, ms]) => [
+    name,
+    Number(ms.toFixed(3)),
+  ])
+  logger.debug(
+    { api, apiVersion, user: identity.user, client, clientId, ...Object.fromEntries(times) },
+    'request served',
+  )
+}
+
+/** Counts the time for which the response to the request in `frame` has waited for its client. */
+export function countSend(metrics: Metrics, frame: Buffer, ms: number): void {
+  const route = frame.length >= 2 ? ROUTES.get(frame.readInt16BE(0)) : undefined
+  if (route !== undefined) metrics.phasesMs(route.api.name).send += ms
 }
 
 /** Copies field by field, because V8 is much slower at spreading a second object into the first. */
@@ -119,6 +164,7 @@ function contextOf(
   apiVersion: number,
   clientId: string,
   budget: RequestBudget,
+  client: Client | undefined,
 ): RequestContext {
   return {
     ...parts,
@@ -134,6 +180,9 @@ function contextOf(
     mute,
     lend,
     responseBytesLeft,
+    client,
+    waitedMs: undefined,
+    throttledMs: 0,
   }
 }
 

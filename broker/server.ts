@@ -20,7 +20,7 @@ import { TransactionVerification } from './coordinator/transactions/verification
 import { symptomsOf, watchParts } from './broker-metrics.ts'
 import { Backup, type BackupOptions } from './bucket/backup.ts'
 import { TieredStorage } from './bucket/tier/tiered-storage.ts'
-import { createDispatch, overlaps } from './dispatch.ts'
+import { countSend, createDispatch, overlaps } from './dispatch.ts'
 import type { RandomBytes } from './encryption/data-key.ts'
 import { Encryption } from './encryption/encryption.ts'
 import type { BrokerParts } from './handlers/context.ts'
@@ -45,6 +45,7 @@ import type { MetadataStore } from './metadata/store.ts'
 import { connectionLimits, requestMemoryBytes } from './network/connection-limits.ts'
 import { Connections, isLoopback } from './network/connections.ts'
 import { Listener } from './network/listener.ts'
+import { Clients } from './handlers/support/clients.ts'
 import { Traffic } from './handlers/support/traffic.ts'
 import { MetricsListener } from './network/metrics-listener.ts'
 import { type Network, tcp } from './network/network.ts'
@@ -225,6 +226,7 @@ export class BrokerServer {
   async #start(): Promise<void> {
     const { config } = this.#options
     const startedMs = this.#options.clock.monotonicMs()
+    this.#followLogLevel()
     for (const warning of checkSecuritySettings(config))
       this.#logger.warn({ warning }, 'check this security setting')
     if (!hasCrcInstruction) this.#logger.warn({}, SLOW_CHECKSUMS)
@@ -291,6 +293,21 @@ export class BrokerServer {
     const listeners = this.#endpoints.map(({ listener, host, port }) => `${listener}://${host}:${port}`)
     const startMs = Math.round(this.#options.clock.monotonicMs() - startedMs)
     this.#logger.info({ clusterId, listeners, startMs }, 'broker started')
+  }
+
+  #followLogLevel(): void {
+    const {
+      config,
+      logger: { threshold },
+    } = this.#options
+    if (threshold === undefined) return
+    const first = threshold.level
+    const follow = (): void => void (threshold.level = config.get('logger.level') ?? first)
+    follow()
+    this.#closers.push(
+      'log level',
+      config.onChange((keys) => keys.has('logger.level') && follow()),
+    )
   }
 
   #startScrubs({ replicas }: BrokerParts, logs: LogManager): void {
@@ -524,6 +541,8 @@ export class BrokerServer {
       fetchSessions: new FetchSessions({ config, clock, random }),
       expiredArrivals: this.#expiredArrivals,
       traffic: new Traffic(() => metadata.image.topics),
+      clients: new Clients(clock),
+      logThreshold: this.#options.logger.threshold,
     }
   }
 
@@ -566,6 +585,7 @@ export class BrokerServer {
           handshakes: this.#tls?.handshakesOf(listener.name),
           serve,
           overlaps,
+          onSlowSend: (frame, ms) => countSend(this.metrics, frame, ms),
           onOpen: (connection) => parts.security.sessions.open(connection),
           onRefused: this.#refusals.add,
           connections: this.#connections,

@@ -45,6 +45,8 @@ export {
   type ClusterDescription,
   type DescribeClusterOptions,
 } from './admin/brokers.ts'
+export { describeClients } from './admin/clients.ts'
+export type { ClientDescription, ClientList } from '../common/client-list.ts'
 export { listConfigResources } from './admin/config-resources.ts'
 export {
   RESOURCE_TYPES,

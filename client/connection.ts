@@ -251,8 +251,9 @@ export class Connection {
     }
   }
 
-  #versionOf(api: AnyApi, { apiKeys }: BrokerVersions, options: RequestOptions): number {
-    const offered = apiKeys.find(({ apiKey }) => apiKey === api.key)
+  #versionOf(api: AnyApi, { apiKeys, ownApiKeys }: BrokerVersions, options: RequestOptions): number {
+    const isIt = ({ apiKey }: { readonly apiKey: number }): boolean => apiKey === api.key
+    const offered = apiKeys.find(isIt) ?? ownApiKeys.find(isIt)
     const version = Math.min(api.versions.max, options.maxVersion ?? Infinity, offered?.maxVersion ?? -1)
     if (version >= Math.max(api.versions.min, options.minVersion ?? 0, offered?.minVersion ?? 0))
       return version

@@ -138,7 +138,7 @@ async function startParts(
         picture,
         problems,
         () => watch.bucket?.(),
-        () => clients?.samples() ?? [],
+        () => [...(clients?.samples() ?? []), ...(watch.samples?.() ?? [])],
       ),
     ),
     await tried('messages', startMessages),

@@ -1,5 +1,6 @@
 /** Turns the brokers' lasting refusals into problems: one for each error, user and subject, whichever brokers have refused. */
 import type { LastingRefusal } from '../common/runtime/symptoms.ts'
+import { clientErrorOf } from './client-errors.ts'
 import type { Problem } from './known-problems.ts'
 import type { Place } from './places.ts'
 import { type Case, type RefusalReport, summedRefusals } from './refusal-sum.ts'
@@ -19,28 +20,6 @@ import { ageText, inLine, shellWord } from './words.ts'
 import { ERRORS, type ErrorName } from '../common/protocol/errors.ts'
 
 const MAX_PROBLEMS = 20
-
-const FENCED = {
-  cause:
-    'another producer has the same transactional id, or a transaction took longer than transaction.timeout.ms.',
-  ...say('stop old instances of the application, and give each instance its own transactional.id'),
-}
-const REMOVED = {
-  cause:
-    'the group has rebalanced without this consumer, as after max.poll.interval.ms or session.timeout.ms.',
-  ...say("read the consumer's log. If it is slow, lower max.poll.records or raise max.poll.interval.ms"),
-}
-/** What the protocol means by errors that come without a message. */
-const MEANINGS: Readonly<Record<string, Partial<Problem>>> = {
-  INVALID_PRODUCER_EPOCH: FENCED,
-  PRODUCER_FENCED: FENCED,
-  UNKNOWN_MEMBER_ID: REMOVED,
-  ILLEGAL_GENERATION: REMOVED,
-  UNKNOWN_TOPIC_OR_PARTITION: {
-    cause:
-      'the broker knows no such topic or partition. It may have been deleted, or created again with fewer partitions.',
-  },
-} satisfies Partial<Record<ErrorName, Partial<Problem>>>
 
 /** The reasons of refused connections that hit every client, whatever its address. */
 const BROKER_IS_FULL = /^the limit (max\.connections|open files) is reached/
@@ -148,8 +127,18 @@ function problemOf(about: string, cases: readonly Case[], place: Place, caller: 
     ...adviceFor(cases, place, caller),
     ...(full && fullBroker(place)),
     ...doubt,
-    ...(cause.cause === undefined && MEANINGS[shown.error]),
+    ...(cause.cause === undefined && meaningOf(shown.error)),
   }
+}
+
+/** For an error that comes without a message. `adviceFor` knows more about permissions, and about the cluster's own errors. */
+function meaningOf(error: string): Partial<Problem> | undefined {
+  const known = error.endsWith('AUTHORIZATION_FAILED') ? undefined : clientErrorOf(error)
+  return known && { cause: known.cause, ...(!isRetriable(error) && say(known.fix)) }
+}
+
+function isRetriable(error: string): boolean {
+  return error in ERRORS && ERRORS[error as ErrorName].retriable
 }
 
 /** The canary does not notice this, because the limits do not apply to nodes. */
@@ -166,7 +155,7 @@ function fullBroker(place: Place): Partial<Problem> {
 function adviceFor(cases: readonly LastingRefusal[], place: Place, caller: Caller): Partial<Problem> {
   const { error, user = '' } = cases[0]!
   // Such an error is most often the cluster's, and not the client's.
-  if (error in ERRORS && ERRORS[error as ErrorName].retriable) return logsAt(place)
+  if (isRetriable(error)) return logsAt(place)
   if (!error.endsWith('AUTHORIZATION_FAILED'))
     return cure`correct the client, or the setting that the error names. The brokers' log may say more: [[${logsAt(place).command}]]`
   const file = place.kind === 'local' ? 'users.yaml' : 'cluster.yaml'

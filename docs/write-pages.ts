@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { readParts, writePages } from '../bench/pages.ts'
+import { clientErrorsPage } from './client-errors-page.ts'
 import { clusterKeysPage } from './cluster-keys-page.ts'
 import { commandsPage } from './commands-page.ts'
 import { configurationPage } from './configuration-page.ts'
@@ -13,6 +14,7 @@ import { metricsPage } from './metrics-page.ts'
 import { portsPage } from './ports-page.ts'
 
 const PAGES = {
+  'client-errors.md': clientErrorsPage,
   'cluster-keys.md': clusterKeysPage,
   'commands.md': commandsPage,
   'configuration.md': configurationPage,

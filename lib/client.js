@@ -2817,6 +2817,7 @@ __export(stdin_exports, {
   deleteRecords: () => deleteRecords,
   deleteTopics: () => deleteTopics,
   describeAcls: () => describeAcls,
+  describeClients: () => describeClients,
   describeCluster: () => describeCluster,
   describeConfigs: () => describeConfigs,
   describeFeatures: () => describeFeatures,
@@ -3162,7 +3163,9 @@ var ApiVersions = defineApi({
     /** Our own, and only to our client: the broker checks `expectedOffset` in Produce. */
     checksLogEnd: t.boolean.versions("3+").default(false).tagged(1e3),
     /** Our own, and only to our client: the broker knows `mirrorState` in Produce and in OffsetCommit. */
-    takesCopies: t.boolean.versions("3+").default(false).tagged(1001)
+    takesCopies: t.boolean.versions("3+").default(false).tagged(1001),
+    /** Our own, and only to our client: the APIs that Apache Kafka does not have. */
+    ownApiKeys: t.array({ apiKey: t.int16, minVersion: t.int16, maxVersion: t.int16 }).versions("3+").tagged(1002)
   }
 });
 
@@ -3535,8 +3538,9 @@ var Connection = class {
       clearTimeout(timer);
     }
   }
-  #versionOf(api, { apiKeys }, options) {
-    const offered = apiKeys.find(({ apiKey }) => apiKey === api.key);
+  #versionOf(api, { apiKeys, ownApiKeys }, options) {
+    const isIt = ({ apiKey }) => apiKey === api.key;
+    const offered = apiKeys.find(isIt) ?? ownApiKeys.find(isIt);
     const version = Math.min(api.versions.max, options.maxVersion ?? Infinity, offered?.maxVersion ?? -1);
     if (version >= Math.max(api.versions.min, options.minVersion ?? 0, offered?.minVersion ?? 0))
       return version;
@@ -11714,6 +11718,131 @@ async function unregisterBroker(cluster, brokerId, options = {}) {
   await askAnyBroker(cluster, UnregisterBroker, { brokerId }, options, checked);
 }
 
+// client/admin/clients.ts
+init_node_20();
+
+// common/protocol/describe-clients.ts
+init_node_20();
+init_schema();
+var CLIENTS_KEPT_MS = 10 * 6e4;
+var DescribeClients = defineApi({
+  key: 20002,
+  name: "DescribeClients",
+  versions: "0",
+  flexible: "0+",
+  request: {
+    /** Lists only the clients of this topic. Empty: all clients. */
+    topic: t.string
+  },
+  response: {
+    errorCode: t.int16,
+    errorMessage: t.string,
+    /** The broker has reached its limit of clients or topics lately, so some are missing. */
+    isPartial: t.boolean,
+    clients: t.array({
+      user: t.string,
+      address: t.string,
+      clientId: t.string,
+      software: t.string,
+      connections: t.int32,
+      idleMs: t.int64,
+      /** The next five counts cover this time. */
+      windowMs: t.int64,
+      requests: t.int64,
+      batchesIn: t.int64,
+      recordsIn: t.int64,
+      bytesIn: t.int64,
+      bytesOut: t.int64,
+      /** Empty if there was none. */
+      lastError: t.string,
+      lastErrorApi: t.string,
+      lastErrorAgoMs: t.int64,
+      writes: t.array(t.string),
+      reads: t.array(t.string)
+    })
+  }
+});
+
+// client/admin/clients.ts
+init_errors();
+
+// common/services.ts
+init_node_20();
+
+// common/canary.ts
+init_node_20();
+var CANARY_TOPIC = "brokerkit-probe-canary";
+var CANARY_CLIENT = "brokerkit-canary";
+var CANARY_GROUP_PREFIX = `${CANARY_TOPIC}-`;
+
+// common/services.ts
+var OWN_CLIENT = new RegExp(String.raw`^(broker-\d+(-watch)?|brokerkit-probe|${CANARY_CLIENT})$`);
+function isService(name) {
+  return /^brokerkit-(console|connect|schemas|mirror)$/.test(name);
+}
+function isOwnClient(clientId, user) {
+  return OWN_CLIENT.test(clientId) || isService(clientId) || isService(user);
+}
+
+// client/admin/clients.ts
+var LEAST_WINDOW_MS = 1e3;
+async function describeClients(cluster, options = {}) {
+  const gaps = [];
+  const ask = async (broker) => {
+    const attempt = async () => checked(await (await cluster.broker(broker)).request(DescribeClients, { topic: options.topic ?? "" }));
+    try {
+      const { clients: clients2, isPartial } = await cluster.retry("DescribeClients", attempt, options);
+      if (isPartial) gaps.push(`Broker ${broker} has more clients or topics than it can list.`);
+      return clients2.map((client) => ({ ...client, broker }));
+    } catch (error) {
+      if (!(error instanceof KafkaError) || error.error.endsWith("AUTHORIZATION_FAILED")) throw error;
+      gaps.push(
+        error.error === "UNSUPPORTED_VERSION" ? `Broker ${broker} cannot list its clients. That needs a release of brokerkit after 0.5.0.` : `The clients of broker ${broker} are missing: ${error.text}`
+      );
+      return [];
+    }
+  };
+  const { brokers } = await cluster.metadata([], options);
+  const all = (await Promise.all(brokers.map(({ nodeId }) => ask(nodeId)))).flat();
+  const same = groupBy(all, (one) => JSON.stringify([one.user, one.address, one.clientId, one.software]));
+  const traffic = (one) => one.bytesInRate + one.bytesOutRate;
+  const clients = Array.from(same.values(), merged).sort(
+    (a, b) => traffic(b) - traffic(a) || b.requestsRate - a.requestsRate
+  );
+  return { clients, gaps: gaps.sort() };
+}
+function merged(parts) {
+  const { user, address, clientId, software } = parts[0];
+  const sum = (valueOf) => parts.reduce((all, part) => all + valueOf(part), 0);
+  const rate = (name) => tenths(sum((part) => 1e3 * part[name] / Math.max(part.windowMs, LEAST_WINDOW_MS)));
+  const batches = sum(({ batchesIn }) => batchesIn);
+  const perBatch = (name) => batches === 0 ? null : tenths(sum((part) => part[name]) / batches);
+  const topics = (name) => [...new Set(parts.flatMap((part) => part[name]))].sort();
+  const [failed] = parts.filter(({ lastError }) => lastError !== "").sort((a, b) => a.lastErrorAgoMs - b.lastErrorAgoMs);
+  return {
+    user,
+    address,
+    clientId,
+    software,
+    isInternal: isOwnClient(clientId, user),
+    brokers: parts.map(({ broker }) => broker).sort((a, b) => a - b),
+    connections: sum(({ connections }) => connections),
+    idleMs: Math.min(...parts.map(({ idleMs }) => idleMs)),
+    requestsRate: rate("requests"),
+    recordsInRate: rate("recordsIn"),
+    bytesInRate: rate("bytesIn"),
+    bytesOutRate: rate("bytesOut"),
+    batchBytes: perBatch("bytesIn"),
+    batchRecords: perBatch("recordsIn"),
+    lastError: failed ? { error: failed.lastError, api: failed.lastErrorApi, agoMs: failed.lastErrorAgoMs } : null,
+    writes: topics("writes"),
+    reads: topics("reads")
+  };
+}
+function tenths(value) {
+  return Math.round(value * 10) / 10;
+}
+
 // client/admin/config-resources.ts
 init_node_20();
 
@@ -13288,6 +13417,7 @@ init_errors();
   deleteRecords,
   deleteTopics,
   describeAcls,
+  describeClients,
   describeCluster,
   describeConfigs,
   describeFeatures,

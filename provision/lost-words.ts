@@ -23,6 +23,8 @@ export function takenByNpm(
   const taken = [...program.options, ...(verb?.options ?? [])].filter((option) => {
     const [{ long, negate }, value] = [option, valueOf(option)]
     const isSaid = words.some((word) => word === long || word.startsWith(`${long}=`))
+    // A variable such as npm_config_audit=false comes from the shell. npm passes no option in that form.
+    if (value === 'false' && !option.required) return false
     return !isSaid && value !== undefined && negate === (value === '') && !NPMS_OWN.has(nameOf(long!))
   })
   if (taken.length === 0) return undefined

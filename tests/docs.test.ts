@@ -3,6 +3,7 @@ import { existsSync, globSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { deadLinksIn } from './support/dead-links.ts'
 import { ROUTES } from '../broker/handlers/registry.ts'
+import { clientErrorsPage } from '../docs/client-errors-page.ts'
 import { clusterKeysPage } from '../docs/cluster-keys-page.ts'
 import { commandOf, commandsPage, globalHelp } from '../docs/commands-page.ts'
 import { VERBS } from '../provision/verbs/registry.ts'
@@ -31,6 +32,7 @@ test('docs/compatibility.md lists exactly the APIs and versions that are served'
 const unformatted = (text: string): string => text.replaceAll(/[ ]+/g, ' ').replaceAll(/-{3,}/g, '---')
 
 test.each([
+  ['client-errors.md', 'the diagnosis', clientErrorsPage],
   ['cluster-keys.md', 'the schema', clusterKeysPage],
   ['commands.md', 'the help', commandsPage],
   ['configuration.md', 'the tables of keys', configurationPage],

@@ -119,7 +119,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   testing: [],
   'testing/broker': ['testing', 'broker/config', 'broker/run.ts'],
   'testing/keeper': ['testing', 'client', 'schemas/registry'],
-  docs: ['provision/verbs', 'connect/**', 'broker/config', 'provision/cluster-file'],
+  docs: ['diagnosis', 'provision/verbs', 'connect/**', 'broker/config', 'provision/cluster-file'],
   ...inOrder(
     'provision',
     [

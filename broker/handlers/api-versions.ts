@@ -5,6 +5,7 @@
  * groups and transactions all brokers support.
  */
 import { ApiVersions } from '../../common/protocol/apis/api-versions.ts'
+import { DescribeClients } from '../../common/protocol/describe-clients.ts'
 import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
 import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
@@ -15,6 +16,11 @@ const FIRST_VERSION_WITH_SOFTWARE = 3
 /** Clients before v4 cannot read a feature whose lowest level is 0. */
 const FIRST_VERSION_WITH_LEVEL_0 = 4
 const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
+const OWN_API_KEYS = [DescribeClients].map(({ key, versions }) => ({
+  apiKey: key,
+  minVersion: versions.min,
+  maxVersion: versions.max,
+}))
 
 export function apiVersions(served: () => readonly ServedApi[]): Handler<typeof ApiVersions> {
   return (request, context) => {
@@ -32,7 +38,11 @@ export function apiVersions(served: () => readonly ServedApi[]): Handler<typeof 
       finalizedFeaturesEpoch: FEATURES_EPOCH,
       finalizedFeatures: FINALIZED_FEATURES,
       // Some clients cannot skip a tagged field that they do not know.
-      ...(request.clientSoftwareName === 'brokerkit' && { checksLogEnd: true, takesCopies: true }),
+      ...(request.clientSoftwareName === 'brokerkit' && {
+        checksLogEnd: true,
+        takesCopies: true,
+        ownApiKeys: OWN_API_KEYS,
+      }),
     }
   }
 }

@@ -17,7 +17,7 @@ import type { AnyApi, RequestOf, ResponseOf } from '../../common/protocol/schema
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 import type { ReplicationThrottles } from '../replication/replication-throttle.ts'
 import type { BrokerClock } from '../../common/runtime/broker-clock.ts'
-import type { Logger } from '../../common/runtime/logger.ts'
+import type { Logger, LogThreshold } from '../../common/runtime/logger.ts'
 import type { Access, Identity } from '../security/access.ts'
 import type { Security } from '../security/security.ts'
 import type { Session } from '../security/sessions.ts'
@@ -26,6 +26,7 @@ import type { FetchSessions } from './support/fetch-sessions.ts'
 import type { ProducerIds } from '../metadata/producer-ids.ts'
 import type { Quotas } from './support/quotas.ts'
 import type { RequestBudget } from './support/request-budget.ts'
+import type { Client, Clients } from './support/clients.ts'
 import type { Traffic } from './support/traffic.ts'
 import type { TopicCreator } from '../metadata/topic-creator.ts'
 import type { ExpiredArrivals } from '../storage/cleaner/expired-arrivals.ts'
@@ -38,6 +39,8 @@ export interface BrokerParts {
   readonly config: Config
   readonly clock: BrokerClock
   readonly logger: Logger
+  /** Undefined if the level of the log cannot change. */
+  readonly logThreshold?: LogThreshold | undefined
   readonly metadata: ClusterMetadata
   readonly departed: DepartedBrokers
   readonly replicas: ReplicaManager
@@ -50,6 +53,7 @@ export interface BrokerParts {
   readonly verification: TransactionVerification
   readonly fetchSessions: FetchSessions
   readonly traffic: Traffic
+  readonly clients?: Clients
   readonly expiredArrivals?: ExpiredArrivals
   readonly topics: TopicCreator
   readonly producerIds: ProducerIds
@@ -69,6 +73,15 @@ export interface RequestContext extends BrokerParts, ConnectionInfo {
   readonly session: Session
   readonly identity: Identity
   readonly access: Access
+  /** Undefined during the login, and beyond the limit of clients. */
+  readonly client?: Client | undefined
+  /**
+   * How long the request has waited for replicas, records or other members. If the handler does not set it, all time
+   * after its first `await` counts.
+   */
+  waitedMs?: number | undefined
+  /** The pause that a quota has imposed after the request. */
+  throttledMs?: number
 }
 
 export type Handler<A extends AnyApi> = (

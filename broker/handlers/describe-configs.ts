@@ -6,6 +6,7 @@ import type { DescribeConfigs } from '../../common/protocol/apis/describe-config
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { lazyMap } from '../../common/protocol/lazy-list.ts'
 import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
+import { loggerEntries } from './support/broker-loggers.ts'
 import {
   brokerEntries,
   clusterEntries,
@@ -68,7 +69,9 @@ function entriesOf({ resourceType, resourceName }: Resource, context: RequestCon
   if (resourceType === RESOURCE.topic) return topicEntriesOf(resourceName, context)
   if (resourceType === RESOURCE.broker) return brokerEntriesOf(resourceName, context)
   if (resourceType === RESOURCE.group) return groupEntriesOf(resourceName, context)
-  throw unknownType(resourceType)
+  if (resourceType !== RESOURCE.brokerLogger) throw unknownType(resourceType)
+  ownBrokerId(resourceName, context)
+  return loggerEntries(context)
 }
 
 function topicEntriesOf(name: string, context: RequestContext): ConfigEntry[] {

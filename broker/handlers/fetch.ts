@@ -71,7 +71,9 @@ export const fetch: Handler<typeof Fetch> = async (request, context) => {
     const sizeOnly = request.minBytes > 1 && request.maxWaitMs > 0
     const startedMs = context.clock.monotonicMs()
     let looked = await lookAt(round, reader, context, sizeOnly)
+    const waitsFromMs = context.clock.monotonicMs()
     const hasChanged = await waitForMore(round.targets, looked, request, reader, context)
+    context.waitedMs = context.clock.monotonicMs() - waitsFromMs
     // The first log that is written to ends the wait. A follower also wants the records that other logs get in this
     // turn.
     if (hasChanged && reader.replica !== undefined) await nextTurn()
@@ -227,10 +229,11 @@ function answer(
   return { throttleTimeMs: 0, errorCode: 0, sessionId: round.end(), responses, nodeEndpoints, senderTimeMs }
 }
 
-function count({ knownName }: FetchTarget, outcome: FetchOutcome, { traffic }: RequestContext): void {
-  if (!('read' in outcome)) traffic.countError(outcome.error.code)
-  else if (outcome.read.sizeBytes > 0 && knownName !== undefined)
-    traffic.bytesOut.add(knownName, outcome.read.sizeBytes)
+function count({ knownName }: FetchTarget, outcome: FetchOutcome, { traffic, client }: RequestContext): void {
+  if (!('read' in outcome)) return traffic.countError(outcome.error.code)
+  if (knownName === undefined) return
+  client?.read(knownName, outcome.read.sizeBytes)
+  if (outcome.read.sizeBytes > 0) traffic.bytesOut.add(knownName, outcome.read.sizeBytes)
 }
 
 function given({ asked }: FetchTarget, outcome: FetchOutcome): GivenRecords {

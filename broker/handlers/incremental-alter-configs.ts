@@ -29,6 +29,7 @@ function increment({ resourceType, resourceName, configs }: Resource): ResourceC
   return {
     resourceType,
     resourceName,
+    isIncremental: true,
     keys: configs.map(({ name }) => name),
     keyWithoutValue: configs.find(
       ({ configOperation, value }) => value === null && configOperation !== DELETE,

@@ -1,5 +1,5 @@
 /**
- * ListConfigResources: lists topics, brokers, and groups that have their own settings (KIP-1142). v0 asks only for
+ * ListConfigResources: lists topics, brokers and their loggers, and groups that have their own settings (KIP-1142). v0 asks only for
  * client metrics, which do not exist here. In v1 a request without types means all types.
  */
 import type { ListConfigResources } from '../../common/protocol/apis/list-config-resources.ts'
@@ -27,6 +27,7 @@ export const listConfigResources: Handler<typeof ListConfigResources> = (request
     errorCode: 0,
     configResources: [
       ...named(RESOURCE.broker, brokers.keys()),
+      ...named(RESOURCE.brokerLogger, brokers.keys()),
       ...named(RESOURCE.topic, namesWithoutCanary(topics)),
       ...named(RESOURCE.group, groupConfigs.keys()),
     ],

@@ -20,9 +20,8 @@ import { lazyMap } from '../../common/protocol/lazy-list.ts'
 import { BATCH_HEADER_BYTES, BatchView } from '../../common/protocol/record-batch.ts'
 import { InvalidRecordsError } from '../../common/protocol/record-errors.ts'
 import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
-import type { AppendOptions, CopyOptions, Partition } from '../replication/partition.ts'
+import type { AppendOptions, AppendOutcome, CopyOptions, Partition } from '../replication/partition.ts'
 import { inTurns } from '../../common/runtime/event-loop.ts'
-import type { Outcome } from '../../common/runtime/outcome.ts'
 import { isOneBatch } from '../storage/log/append-rules.ts'
 import type { AppendInfo } from '../storage/log/partition-log.ts'
 import type { VerificationGuard } from '../storage/log/verification-guards.ts'
@@ -82,6 +81,8 @@ export const produce: Handler<typeof Produce> = async (request, context) => {
     await inTurns(appends, BYTES_PER_TURN, (append) => append.begin(), costOf)
   } else for (const append of appends) append.begin()
   const answers = await production.answers()
+  if (production.writtenMs !== undefined)
+    context.waitedMs = context.clock.monotonicMs() - production.writtenMs
   if (request.acks === 0) return acknowledgeNothing(answers)
   const leaders = answers.filter(({ currentLeader }) => currentLeader !== undefined)
   const leaderIds = leaders.map(({ currentLeader }) => currentLeader?.leaderId ?? -1)
@@ -94,6 +95,9 @@ class Production {
   readonly context: RequestContext
   readonly #answers: (PartitionResponse | undefined)[] = []
   #missing = 0
+  #unwritten = 0
+  /** When the last batch reached the log. Undefined if one has not. */
+  writtenMs: number | undefined
   readonly #complete = Promise.withResolvers<readonly PartitionResponse[]>()
 
   constructor(request: Request, context: RequestContext) {
@@ -104,7 +108,12 @@ class Production {
   /** Returns the place of one more answer. All places must be taken before the first answer. */
   expect(): number {
     this.#missing += 1
+    this.#unwritten += 1
     return this.#answers.push(undefined) - 1
+  }
+
+  written(): void {
+    if (--this.#unwritten === 0) this.writtenMs = this.context.clock.monotonicMs()
   }
 
   answer(place: number, response: PartitionResponse): void {
@@ -192,7 +201,7 @@ function acknowledgeNothing(answers: readonly PartitionResponse[]): null {
 }
 
 /** The batch of a request for one partition. */
-class Append implements Outcome<AppendInfo> {
+class Append implements AppendOutcome {
   readonly records: Buffer | null
   readonly #production: Production
   readonly #place: number
@@ -267,13 +276,20 @@ class Append implements Outcome<AppendInfo> {
     )
   }
 
+  written(): void {
+    this.#production.written()
+  }
+
   resolve(info: AppendInfo): void {
     const { baseOffset, lastOffset, logAppendTimeMs, logStartOffset, duplicate } = info
     if (!duplicate) {
       const { context } = this.#production
       const { bytesIn, recordsIn } = context.traffic
-      bytesIn.add(this.#name!, this.records?.length ?? 0)
-      recordsIn.add(this.#name!, info.recordCount ?? lastOffset - baseOffset + 1)
+      const bytes = this.records?.length ?? 0
+      const count = info.recordCount ?? lastOffset - baseOffset + 1
+      bytesIn.add(this.#name!, bytes)
+      recordsIn.add(this.#name!, count)
+      context.client?.wrote(this.#name!, bytes, count)
       const log = this.#asked?.log
       if (log && logAppendTimeMs < 0)
         context.expiredArrivals?.noteAppend(log, this.records!, baseOffset, context)

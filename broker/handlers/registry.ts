@@ -61,6 +61,7 @@ import { SyncGroup } from '../../common/protocol/apis/sync-group.ts'
 import { TxnOffsetCommit } from '../../common/protocol/apis/txn-offset-commit.ts'
 import { UpdateFeatures } from '../../common/protocol/apis/update-features.ts'
 import { WriteTxnMarkers } from '../../common/protocol/apis/write-txn-markers.ts'
+import { DescribeClients } from '../../common/protocol/describe-clients.ts'
 import type { KafkaError } from '../../common/protocol/errors.ts'
 import type { ElementLimits } from '../../common/protocol/reader.ts'
 import type { AnyApi, RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
@@ -105,6 +106,7 @@ import { deleteGroups, deleteGroupsFailed } from './delete-groups.ts'
 import { deleteRecords, deleteRecordsFailed } from './delete-records.ts'
 import { deleteTopics, deleteTopicsFailed } from './delete-topics.ts'
 import { describeClientQuotas, describeClientQuotasFailed } from './describe-client-quotas.ts'
+import { describeClients, describeClientsFailed } from './describe-clients.ts'
 import { describeCluster, describeClusterFailed } from './describe-cluster.ts'
 import { describeConfigs, describeConfigsFailed } from './describe-configs.ts'
 import { describeGroups, describeGroupsFailed } from './describe-groups.ts'
@@ -361,13 +363,17 @@ const routes: readonly Route[] = [
 /** By API key. */
 export const ROUTES: ReadonlyMap<number, Route> = new Map(routes.map((route) => [route.api.key, route]))
 
-/** Our own APIs between brokers. ApiVersions does not name them. */
+/** Our own APIs. ApiVersions does not name them among Kafka's. */
 export const OWN_ROUTES: ReadonlyMap<number, Route> = new Map([
   [
     NotePositions.key,
     handle(NotePositions, { cluster: 'clusterAction' }, notePositions, notePositionsFailed),
   ],
   [DrainLeaders.key, handle(DrainLeaders, { cluster: 'clusterAction' }, drainLeaders, drainLeadersFailed)],
+  [
+    DescribeClients.key,
+    handle(DescribeClients, { cluster: 'describe' }, describeClients, describeClientsFailed),
+  ],
 ])
 
 /** An API in the response of ApiVersions. */

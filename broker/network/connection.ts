@@ -44,6 +44,9 @@ type Answer = Awaited<ReturnType<Serve>>
  */
 export type Overlaps = (frame: Buffer) => boolean
 
+/** Learns how long a response has taken, if the system did not take it at once. `frame` is its request. */
+export type OnSlowSend = (frame: Buffer, ms: number) => void
+
 /** Learns of a new connection before its first byte is read. */
 export type OnOpen = (connection: ClientConnection) => void
 
@@ -67,7 +70,7 @@ const TLS_HANDSHAKE = Buffer.from([0x16, 0x03])
 
 interface RequestInProcess {
   readonly overlaps: boolean
-  readonly sizeBytes: number
+  readonly frame: Buffer
   readonly answer: Promise<Answer>
 }
 
@@ -92,6 +95,7 @@ export interface ConnectionOptions {
   /** Limits repeated log lines, for all connections together. Default: every line is logged. */
   readonly lines?: RepeatedLines
   readonly onOpen?: OnOpen
+  readonly onSlowSend?: OnSlowSend
   readonly onRefused?: OnRefused
   /** Called once, when the connection is closed. */
   readonly onClose: () => void
@@ -120,6 +124,8 @@ export class Connection {
   #mutedUntilMs = 0
   #cancelUnmute: () => void = () => {}
   #lastActiveMs: number
+  /** When the waiting frames were received. */
+  #receivedMs = 0
   #cancelTimeout: () => void = () => {}
   /** Buffers from the pool for the response that is being made. */
   #lent: Buffer[] = []
@@ -142,6 +148,7 @@ export class Connection {
       signal: this.#gone.signal,
       lend: (sizeBytes) => this.#lend(sizeBytes),
       responseBytesLeft: () => options.memory.responseBytesLeft,
+      receivedMs: () => this.#receivedMs,
       mute: (quietMs) => this.#mute(quietMs),
       restrict: (maxFrameBytes) => this.#restrict(maxFrameBytes),
       close: () => this.close(),
@@ -206,7 +213,7 @@ export class Connection {
 
   #receive(chunk: Buffer): void {
     if (this.#closing) return
-    this.#lastActiveMs = this.#options.clock.monotonicMs()
+    this.#lastActiveMs = this.#receivedMs = this.#options.clock.monotonicMs()
     try {
       const frames = this.#reader.push(chunk)
       this.#account.received(chunk.length, frames.length, this.#reader.part)
@@ -234,7 +241,7 @@ export class Connection {
       const answer = serve(frame, this.#info)
       // The first failure closes the connection, and nothing awaits the later answers.
       if (this.#inProcess.length > 0) answer.catch(() => {})
-      this.#inProcess.push({ overlaps: mayOverlap, sizeBytes: frame.length, answer })
+      this.#inProcess.push({ overlaps: mayOverlap, frame, answer })
     }
     if (this.#waiting.length > 0 || this.#isMuted) {
       this.#stopReading()
@@ -261,10 +268,15 @@ export class Connection {
     try {
       for (let request = this.#inProcess[0]; request !== undefined; request = this.#inProcess[0]) {
         const sent = this.#send(await request.answer)
-        if (sent !== undefined) await sent
+        if (sent !== undefined) {
+          const { clock, onSlowSend } = this.#options
+          const fromMs = clock.monotonicMs()
+          await sent
+          onSlowSend?.(request.frame, clock.monotonicMs() - fromMs)
+        }
         this.#inProcess.shift()
-        this.#bytesInProcess -= request.sizeBytes
-        if (!this.#gone.signal.aborted) this.#account.answered(request.sizeBytes + FRAME_PREFIX_BYTES)
+        this.#bytesInProcess -= request.frame.length
+        if (!this.#gone.signal.aborted) this.#account.answered(request.frame.length + FRAME_PREFIX_BYTES)
         this.#lastActiveMs = this.#options.clock.monotonicMs()
         if (!this.#closing) this.#serveWaiting()
       }

@@ -5,7 +5,7 @@ import type { BufferPool } from '../../common/runtime/buffer-pool.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
 import { FIRST_KEPT_BACK } from '../../common/runtime/descriptors.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
-import { Connection, type OnOpen, type Overlaps, type Serve } from './connection.ts'
+import { Connection, type OnOpen, type OnSlowSend, type Overlaps, type Serve } from './connection.ts'
 import type { Connections, Refusal } from './connections.ts'
 import { ListenError, whyNotListening } from './listen-error.ts'
 import { type AcceptedSocket, type Network, type NetworkServer, descriptorOf, tcp } from './network.ts'
@@ -25,6 +25,7 @@ export interface ListenerOptions {
   readonly serve: Serve
   readonly overlaps?: Overlaps
   readonly onOpen?: OnOpen
+  readonly onSlowSend?: OnSlowSend
   readonly onRefused?: OnRefused
   readonly connections: Connections
   readonly memory: RequestMemory

@@ -57,6 +57,11 @@ interface PartitionOptions {
   readonly logger: Logger
 }
 
+export interface AppendOutcome extends Outcome<AppendInfo> {
+  /** Called when this broker has the batch. The wait for the replicas begins then. */
+  written?(): void
+}
+
 export interface AppendOptions extends ProducerAppend {
   readonly acks: -1 | 0 | 1
   readonly timeoutMs: number
@@ -366,7 +371,7 @@ export class Partition {
    * NOT_ENOUGH_REPLICAS_AFTER_APPEND or REQUEST_TIMED_OUT. After the last two, the records are in the log and may
    * still be committed.
    */
-  beginAppend(records: Buffer, options: AppendOptions, outcome: Outcome<AppendInfo>): void {
+  beginAppend(records: Buffer, options: AppendOptions, outcome: AppendOutcome): void {
     if (this.#takeOver !== undefined)
       return this.#afterTakeOver(() => this.beginAppend(records, options, outcome), outcome)
     try {
@@ -380,6 +385,7 @@ export class Partition {
       syncing: () => this.#notify(),
       resolve: (info) => {
         this.#writes.end()
+        outcome.written?.()
         this.#acknowledge(info, options, outcome)
       },
       reject: (error) => {

@@ -7,6 +7,7 @@ import type { Given, OptionTable } from '../options.ts'
 import { JAVA_DEFAULTS, openProducer, PRODUCER_CONFIG_OPTION, producerConfigOf } from '../produce.ts'
 import { REGISTRY_OPTION, typeOfClass } from '../schema-tools.ts'
 import { defineTool, type Terminal } from '../tool.ts'
+import { JsonFormat } from './kafka-console-producer/json-format.ts'
 import { LineFormat } from './kafka-console-producer/line-format.ts'
 import { LineWriter, logFailure } from './kafka-console-producer/line-writer.ts'
 
@@ -25,6 +26,16 @@ const OPTIONS = {
   'command-property': {
     value: 'KEY=VALUE',
     help: 'A setting of the producer. It replaces the one in --command-config.',
+  },
+  input: {
+    value: 'FORMAT',
+    own: true,
+    choices: ['text', 'json'],
+    help: "With json, read what kafka-console-consumer --output json or the web UI has exported, and keep each record's key, headers and timestamp.",
+  },
+  'keep-partitions': {
+    own: true,
+    help: 'With --input json, write each record to the partition that its line names.',
   },
   sync: { help: 'Wait for each record before reading the next line, and end at the first failure.' },
   'fail-on-error': {
@@ -110,6 +121,8 @@ export const tool = defineTool({
       'Read lines of the form key:value',
     '--bootstrap-server localhost:9092 --topic orders --schema order.avsc < orders.jsonl':
       'Write lines of JSON as Avro',
+    '--bootstrap-server localhost:9092 --topic orders --input json --fail-on-error < export.jsonl':
+      'Import an export',
   },
   options: OPTIONS,
   async run(given, terminal) {
@@ -118,7 +131,7 @@ export const tool = defineTool({
     const readerType = typeOfClass(given.text('line-reader'), 'MessageReader')
     if (readerType === undefined) checkReader(given.text('line-reader'))
     const ofReader = await readerPropertiesOf(given, topic)
-    const format = new LineFormat(ofReader)
+    const format = formatOf(given, ofReader, terminal)
     const properties = await clientProperties(given, terminal, {
       defaults: DEFAULTS,
       overrides: await overridesOf(given),
@@ -149,6 +162,19 @@ export const tool = defineTool({
     return 1
   },
 })
+
+function formatOf(
+  given: Given<Name>,
+  ofReader: Map<string, string>,
+  terminal: Terminal,
+): LineFormat | JsonFormat {
+  const keepsPartitions = given.has('keep-partitions')
+  if (given.text('input') === 'json')
+    return new JsonFormat(ofReader.get('topic')!, keepsPartitions, (reason) => terminal.log('WARN', reason))
+  if (keepsPartitions)
+    throw new UsageError('--keep-partitions needs lines that name a partition.', 'Add --input json.')
+  return new LineFormat(ofReader)
+}
 
 function checkOldNames(given: Given<Name>, terminal: Terminal): void {
   for (const [former, present] of RENAMED)

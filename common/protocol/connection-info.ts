@@ -29,6 +29,8 @@ export interface ConnectionInfo {
    * clients, take up the rest.
    */
   readonly responseBytesLeft: () => number
+  /** When the request that is being passed to the broker was read from the socket, by the monotonic clock. */
+  readonly receivedMs?: () => number
   /** Stops reading the connection for this long (KIP-219). Requests in process are still answered. */
   readonly mute: (quietMs: number) => void
 }

@@ -2,7 +2,8 @@
  * Logs for people: JSON lines on stdout, with one child logger per part. The message is a fixed text. Everything that
  * varies is a field.
  *
- * Levels: error: someone must look. warn: degraded, recovering by itself. info: state changed. debug: per request.
+ * Levels: error: someone must look. warn: degraded, recovering by itself. info: state changed. debug: details and refused requests.
+ * At the level trace, a broker also logs each request.
  */
 import { createRequire } from 'node:module'
 import type * as Pino from 'pino'
@@ -20,6 +21,41 @@ export interface Logger {
   info: LogMethod
   debug: LogMethod
   child(fields: object, options?: { readonly level?: LogLevel }): Logger
+  /** Shared with the children, unless they have a level of their own. */
+  readonly threshold?: LogThreshold
+}
+
+export interface LogThreshold {
+  level: LogLevel
+}
+
+/** pino's children keep the level that their parent had when they were made. These follow each change. */
+class ChangeableLogger implements Logger {
+  readonly threshold: LogThreshold
+  readonly #pino: Pino.Logger
+
+  constructor(pino: Pino.Logger, threshold: LogThreshold) {
+    this.#pino = pino
+    this.threshold = threshold
+  }
+
+  readonly error: LogMethod = (fields, message) => this.#write('error', fields, message)
+  readonly warn: LogMethod = (fields, message) => this.#write('warn', fields, message)
+  readonly info: LogMethod = (fields, message) => this.#write('info', fields, message)
+  readonly debug: LogMethod = (fields, message) => this.#write('debug', fields, message)
+
+  child(fields: object, options?: { readonly level?: LogLevel }): Logger {
+    return new ChangeableLogger(
+      this.#pino.child(fields),
+      options?.level ? { level: options.level } : this.threshold,
+    )
+  }
+
+  #write(level: 'error' | 'warn' | 'info' | 'debug', fields: object, message: string): void {
+    const least = this.threshold.level
+    if (least !== 'silent' && LOG_LEVELS.indexOf(level) <= LOG_LEVELS.indexOf(least))
+      this.#pino[level](fields, message)
+  }
 }
 
 /** Limit on the length of a text field. Some texts come from clients, and appear in every line about them. */
@@ -43,9 +79,9 @@ export function createLogger(level: LogLevel, descriptor = 1): Logger {
     logger.warn(lost, 'lines of this log are missing before this one: it could not be written'),
   )
   process.once('exit', () => output.finish())
-  const logger = pino(
+  const plain = pino(
     {
-      level,
+      level: 'debug',
       base: {},
       timestamp: pino.stdTimeFunctions.isoTime,
       // Both names are in use. Under any other name, an Error would be logged as {}.
@@ -54,6 +90,7 @@ export function createLogger(level: LogLevel, descriptor = 1): Logger {
     },
     output,
   )
+  const logger = new ChangeableLogger(plain, { level })
   return logger
 }
 

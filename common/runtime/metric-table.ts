@@ -26,6 +26,11 @@ export const METRICS = {
     labels: ['api'],
     buckets: REQUEST_SECONDS,
   },
+  kafka_network_request_phase_seconds_total: {
+    type: 'counter',
+    help: "Time that requests have spent in each phase, in seconds: queue (behind earlier requests of their connection), local (this broker's work and its disk), remote (waiting for replicas, records, the quorum or other members), throttle (the pause of a quota) and send (until the client's socket has taken the response). Divide by kafka_network_requests_total for the mean.",
+    labels: ['api', 'phase'],
+  },
   kafka_network_errors_total: {
     type: 'counter',
     help: "Number of errors in responses, by Kafka's name of the error. It counts the error of a whole response, and the error of each partition in a produce or a consumer's fetch.",

@@ -3,14 +3,19 @@ import { type MetricNameOf, METRICS, type MetricRow } from './metric-table.ts'
 
 export type RequestOutcome = 'answered' | 'failed' | 'unanswered'
 
+export const REQUEST_PHASES = ['queue', 'local', 'remote', 'throttle', 'send'] as const
+export type RequestPhase = (typeof REQUEST_PHASES)[number]
+
 /** The requests of one API. */
 interface RequestSeries {
   readonly outcomes: Record<RequestOutcome, number>
   readonly seconds: Histogram
+  readonly phasesMs: Record<RequestPhase, number>
 }
 
 const REQUESTS = 'kafka_network_requests_total'
 const REQUEST_SECONDS = 'kafka_network_request_seconds'
+export const PHASE_SECONDS = 'kafka_network_request_phase_seconds_total'
 
 /** One value, or one for each value of the metric's label. */
 type Reading = number | Iterable<readonly [label: string, value: number]>
@@ -24,14 +29,27 @@ export class Metrics {
   readonly #histograms = new Map<MetricNameOf<'histogram'>, Histogram>()
 
   countRequest(api: string, outcome: RequestOutcome, durationMs: number): void {
-    let series = this.#requests.get(api)
-    if (series === undefined) {
-      const seconds = new Histogram(METRICS[REQUEST_SECONDS].buckets)
-      series = { outcomes: { answered: 0, failed: 0, unanswered: 0 }, seconds }
-      this.#requests.set(api, series)
-    }
+    const series = this.#seriesOf(api)
     series.outcomes[outcome] += 1
     series.seconds.observe(durationMs / 1000)
+  }
+
+  /** The time that all requests of this API have spent in each phase. The caller adds to it. */
+  phasesMs(api: string): Record<RequestPhase, number> {
+    return this.#seriesOf(api).phasesMs
+  }
+
+  #seriesOf(api: string): RequestSeries {
+    let series = this.#requests.get(api)
+    if (series === undefined) {
+      series = {
+        outcomes: { answered: 0, failed: 0, unanswered: 0 },
+        seconds: new Histogram(METRICS[REQUEST_SECONDS].buckets),
+        phasesMs: { queue: 0, local: 0, remote: 0, throttle: 0, send: 0 },
+      }
+      this.#requests.set(api, series)
+    }
+    return series
   }
 
   /** Registers a metric whose value is read when the metrics are requested. */
@@ -55,9 +73,15 @@ export class Metrics {
         .map(([outcome, count]) => `${REQUESTS}{api="${api}",outcome="${outcome}"} ${count}`),
     )
     const times = requests.flatMap(([api, { seconds }]) => seconds.samples(REQUEST_SECONDS, `api="${api}"`))
+    const phases = requests.flatMap(([api, { phasesMs }]) =>
+      REQUEST_PHASES.map(
+        (phase) => `${PHASE_SECONDS}{api="${api}",phase="${phase}"} ${phasesMs[phase] / 1000}`,
+      ),
+    )
     const lines = [
       ...family(REQUESTS, counts),
       ...family(REQUEST_SECONDS, times),
+      ...family(PHASE_SECONDS, phases),
       ...[...this.#watched].flatMap(([name, read]) => family(name, samplesOf(name, read()))),
       ...[...this.#histograms].flatMap(([name, histogram]) => family(name, histogram.samples(name))),
     ]

@@ -4,6 +4,7 @@
  */
 import { EventEmitter } from 'node:events'
 
+import { restartEntry, targetEntry } from '../../common/connector-records.ts'
 import type { Properties } from '../plugin/settings.ts'
 import type { Entry, Log, Reader } from './log.ts'
 import { Turns } from './turns.ts'
@@ -166,10 +167,8 @@ export class Configs
     ])
   }
 
-  restart(name: string, { includeTasks, onlyFailed, task }: Restart): Promise<void> {
-    return this.log.write([
-      entry(`restart-connector-${name}`, { 'include-tasks': includeTasks, 'only-failed': onlyFailed, task }),
-    ])
+  restart(name: string, restart: Restart): Promise<void> {
+    return this.log.write([restartEntry(name, restart)])
   }
 
   setFencing(name: string, fencing: Fencing): Promise<void> {
@@ -189,14 +188,6 @@ export function withoutNulls(properties: Readonly<Record<string, string | null>>
 
 function entry(key: string, value: object): Entry {
   return [key, JSON.stringify(value)]
-}
-
-/** Workers before Kafka 3.5 read only `state`, and know no STOPPED. */
-function targetEntry(name: string, target: Target): Entry {
-  return entry(`target-state-${name}`, {
-    state: target === 'STOPPED' ? 'PAUSED' : target,
-    'state.v2': target,
-  })
 }
 
 function taskEntries(name: string, connector: Properties, { count, taskClass }: Tasks): Entry[] {

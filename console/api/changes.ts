@@ -136,6 +136,8 @@ export const resetOffsets = call<{ group: string; offsets: readonly OffsetChange
   'group.reset',
   'offsets',
 )
+/** Deletes the group's offsets of one topic. The coordinator refuses while a member subscribes to it. */
+export const deleteOffsets = call<{ group: string; topic: string }, null>('group.delete-offsets', 'offsets')
 export const deleteGroup = call<{ group: string }, null>('group.delete', 'offsets')
 
 /** The file in which provisioning has its users and topics. */

@@ -165,9 +165,27 @@ export const getBroker = call<{ id: number }, readonly (PartitionRow & { readonl
   'view',
 )
 
+/** The brokers of a node together. The times are the means of the phases of a produce request. */
+export const LOAD_SERIES = [
+  'cpuPercent',
+  'heapBytes',
+  'receivedRate',
+  'sentRate',
+  'queueMs',
+  'localMs',
+  'remoteMs',
+  'throttleMs',
+  'sendMs',
+] as const
+export type NodeLoad = Partial<Readonly<Record<(typeof LOAD_SERIES)[number], number>>>
+
 export type Series =
   | { readonly of: 'cluster'; readonly what: 'recordsRate' | 'bytesRate' | 'lag' }
-  | { readonly of: 'node'; readonly id: number; readonly what: 'usedBytes' | 'freeBytes' | 'canaryMs' }
+  | {
+      readonly of: 'node'
+      readonly id: number
+      readonly what: 'usedBytes' | 'freeBytes' | 'canaryMs' | keyof NodeLoad
+    }
   | { readonly of: 'topic'; readonly name: string; readonly what: 'recordsRate' | 'bytes' }
   | {
       readonly of: 'group'

@@ -3,3 +3,7 @@ import type { ConnectStatus } from '../../diagnosis/connect-problems.ts'
 import { call, type NoInput } from './call.ts'
 
 export const getConnectors = call<NoInput, ConnectStatus>('connectors.get', 'view')
+export const steerConnector = call<{ name: string; action: 'pause' | 'resume' | 'restart' }, null>(
+  'connector.steer',
+  'connectors',
+)

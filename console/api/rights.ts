@@ -11,6 +11,7 @@ export const RIGHTS = {
   produce: { role: 'operator', changes: true },
   offsets: { role: 'operator', changes: true },
   topics: { role: 'operator', changes: true },
+  connectors: { role: 'operator', changes: true },
   alerts: { role: 'operator', changes: true },
   audit: { role: 'administrator', changes: false },
   moves: { role: 'administrator', changes: true },

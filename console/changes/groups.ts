@@ -1,4 +1,4 @@
-/** Resets the offsets of a group, and deletes an empty group. */
+/** Resets or deletes the offsets of a group, and deletes an empty group. */
 import * as admin from '../../client/admin/groups.ts'
 import { partitionName } from '../../client/admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../client/admin/offsets.ts'
@@ -6,6 +6,7 @@ import type { Cluster, TopicPartition } from '../../client/cluster.ts'
 import { counted } from '../../diagnosis/words.ts'
 import {
   deleteGroup,
+  deleteOffsets,
   type OffsetChange,
   previewReset,
   type Remark,
@@ -52,6 +53,33 @@ export function groupHandlers(picture: PictureSource): Handler[] {
         Object.fromEntries(offsets.map((one) => [partitionName(one), one[key]]))
       visit.audit({ target: `group ${group}`, before: side('from'), after: side('to') })
       await reset(visit.cluster(), group, offsets)
+      await picture.refresh()
+      return null
+    }),
+
+    handler(deleteOffsets, fields({ group: GROUP, topic: NAME }), async ({ group, topic }, visit) => {
+      const target = `group ${group}`
+      visit.audit({ target })
+      const cluster = visit.cluster()
+      const offsets = (await admin.listGroupOffsets(cluster, group, SOON)).filter(
+        (one) => one.topic === topic,
+      )
+      if (offsets.length === 0)
+        throw new Refusal('missing', `Group ${group} has no offsets for the topic ${topic}.`)
+      visit.audit({
+        target,
+        before: Object.fromEntries(offsets.map((one) => [partitionName(one), one.offset])),
+        after: null,
+      })
+      const error = (await admin.deleteGroupOffsets(cluster, group, offsets, SOON)).find(
+        (one) => one.error,
+      )?.error
+      if (error?.error === 'GROUP_SUBSCRIBED_TO_TOPIC')
+        throw new Refusal(
+          'busy',
+          `A member of the group subscribes to ${topic}. Stop that consumer first. Nothing was changed.`,
+        )
+      if (error !== undefined) throw error
       await picture.refresh()
       return null
     }),

@@ -1,4 +1,7 @@
-/** The calls that change topics, offsets, replicas and access. Each request goes to Kafka as the visitor. */
+/** The calls that change topics, offsets, replicas and access, or ask what only the brokers know. Each request goes to Kafka as the visitor. */
+import { describeClients } from '../../client/admin/clients.ts'
+import { listClients } from '../api/clients.ts'
+import { fields, handler } from '../http/handler.ts'
 import type { Context, PictureSource, Served } from '../parts.ts'
 import { accessHandlers } from './access.ts'
 import { allowedHandler } from './allowed.ts'
@@ -7,6 +10,7 @@ import { emptyTopicHandlers } from './empty-topic.ts'
 import { groupHandlers } from './groups.ts'
 import { moveHandlers } from './moves.ts'
 import { settingsHandlers } from './settings.ts'
+import { NAME, SOON } from './support.ts'
 import { Throttle } from './throttle.ts'
 import { topicHandlers } from './topics.ts'
 
@@ -22,6 +26,9 @@ export function startChanges(context: Context, picture: PictureSource): Served {
       ...moveHandlers(context, picture, throttle),
       ...accessHandlers(context),
       allowedHandler,
+      handler(listClients, fields({}, { topic: NAME }), ({ topic }, visit) =>
+        describeClients(visit.cluster(), { ...SOON, topic }),
+      ),
     ],
     stop: async () => throttle.stop(),
   }

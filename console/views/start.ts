@@ -1,6 +1,6 @@
 /** Answers the calls of `api/cluster.ts` from memory. No call asks Kafka. */
 import type { Finding } from '../../diagnosis/finding.ts'
-import { getBroker, getGroup, getHistory, getTopic, live } from '../api/cluster.ts'
+import { getBroker, getGroup, getHistory, getTopic, live, LOAD_SERIES } from '../api/cluster.ts'
 import { startHistory } from '../history/start.ts'
 import { fields, handler, type Sight, WHOLE_SIGHT } from '../http/handler.ts'
 import type { Changing, Context, Served, Watch } from '../parts.ts'
@@ -19,7 +19,11 @@ const ID = { type: 'integer' }
 const SERIES = {
   anyOf: [
     fields({ of: { const: 'cluster' }, what: { enum: ['recordsRate', 'bytesRate', 'lag'] } }),
-    fields({ of: { const: 'node' }, id: ID, what: { enum: ['usedBytes', 'freeBytes', 'canaryMs'] } }),
+    fields({
+      of: { const: 'node' },
+      id: ID,
+      what: { enum: ['usedBytes', 'freeBytes', 'canaryMs', ...LOAD_SERIES] },
+    }),
     fields({ of: { const: 'topic' }, name: TEXT, what: { enum: ['recordsRate', 'bytes'] } }),
     fields({ of: { const: 'group' }, id: TEXT, what: { enum: ['lag', 'lagSeconds'] } }, { topic: TEXT }),
   ],

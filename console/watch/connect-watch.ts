@@ -10,7 +10,8 @@ import {
 import type { Finding } from '../../diagnosis/finding.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { getConnectors } from '../api/connectors.ts'
-import { Refusal, fields, handler, type Handler } from '../http/handler.ts'
+import { connectorHandler } from '../changes/connectors.ts'
+import { Refusal, fields, handler, type Handler, type Visit } from '../http/handler.ts'
 import type { Context, Neighbours } from '../parts.ts'
 import type { ConsoleSettings } from '../settings.ts'
 import type { Look } from './looking.ts'
@@ -23,6 +24,7 @@ export class ConnectWatch {
   readonly name = 'the connectors'
   readonly looks: readonly Look[]
   readonly handler: Handler
+  readonly steering: Handler
   readonly #settings: ConsoleSettings
   readonly #neighbours: Neighbours
   readonly #topic: StatusTopic
@@ -43,10 +45,12 @@ export class ConnectWatch {
       { what: "the worker's health", everyMs: () => EVERY_MS, look: () => this.#lookAtWorker(healthUrl) },
       { what: 'the state of the connectors', everyMs: () => EVERY_MS, look: () => this.#lookAtTopic() },
     ]
-    this.handler = handler(getConnectors, fields(), async (_, visit) => {
+    const seenBy = async (visit: Visit): Promise<ConnectStatus> => {
       if ((await visit.sight()).cluster) return this.current
       throw new Refusal('forbidden', 'To see the connectors, your Kafka user needs Describe on the cluster.')
-    })
+    }
+    this.handler = handler(getConnectors, fields(), (_, visit) => seenBy(visit))
+    this.steering = connectorHandler(statusTopic, seenBy)
   }
 
   get current(): ConnectStatus {

@@ -3,6 +3,7 @@
  * brokers.
  */
 import { directoryOfBroker, nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
+import type { ClientList } from '../../common/client-list.ts'
 import { tool } from '../commands/on-host.ts'
 import { HOME, LOG_FOLDER, USER } from '../commands/host-layout.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
@@ -67,6 +68,10 @@ export async function reassign(
   replicas: Readonly<Record<string, Readonly<Record<string, readonly number[]>>>>,
 ): Promise<void> {
   await ask(nodes[0]!, nodes, ['reassign'], JSON.stringify(replicas))
+}
+
+export function listClients(nodes: readonly Node[], topic = ''): Promise<ClientList> {
+  return ask(nodes[0]!, nodes, ['clients'], topic)
 }
 
 /** Returns the disk use by node: the replicas of all its brokers, and the free space that they share. */

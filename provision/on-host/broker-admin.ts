@@ -10,6 +10,7 @@
  *   reassign                        assigns other replicas; stdin: {"topic": {"0": [4, 2, 3]}}
  *   users                           changes rights, a password or a topic; stdin: AdminRequest
  *   copied-acls                     prints the ACLs that a mirror has created
+ *   clients                         prints the ClientList; stdin: a topic, or nothing
  *   disk-use                        prints the DiskUse of each of these brokers; with their ids on stdin, [1, 2], of their nodes
  *   log-folders                     prints the LogFolders of each of these brokers
  *   move-to-folders                 moves replicas to other log directories; stdin: the FolderOrders of each of these brokers
@@ -110,6 +111,16 @@ program
     report(async () => {
       const { readCopiedAcls } = await import('./copied-acls.ts')
       return { acls: await readCopiedAcls(await routeOf(command)) }
+    }),
+  )
+
+program
+  .command('clients')
+  .description('shows the clients, or those of the topic on stdin')
+  .action((_options, command: Command) =>
+    report(async () => {
+      const { readClients } = await import('./clients.ts')
+      return readClients(await routeOf(command), (await text(process.stdin)) || undefined)
     }),
   )
 

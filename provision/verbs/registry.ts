@@ -4,6 +4,7 @@ import { alertSecret, alertTest, silence } from './alerts.ts'
 import { apply } from './apply.ts'
 import { backup } from './backup.ts'
 import { bundle } from './bundle.ts'
+import { clients } from './clients.ts'
 import { connector, connectorSecret } from './connectors.ts'
 import { destroy } from './destroy.ts'
 import { doctor } from './doctor.ts'
@@ -40,7 +41,7 @@ import type { Verb } from './verb.ts'
 
 export const VERBS_BY_JOB: Readonly<Record<string, readonly Verb[]>> = {
   'Set up': [init, plan, apply, set, history, destroy],
-  Inspect: [status, doctor, ui, logs, bundle, selfTest],
+  Inspect: [status, doctor, clients, ui, logs, bundle, selfTest],
   Operate: [start, stop, restart, upgrade, rollback],
   Recover: [backup, restore, recoverMeta, recoverQuorum],
   Nodes: [addNode, removeNode, replaceNode, setAddress, setBrokers, rebalance],

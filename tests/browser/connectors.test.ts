@@ -5,11 +5,12 @@ import type { Neighbours } from '../../console/parts.ts'
 import type { HostSources } from '../../console/watch/host-sources.ts'
 import { startWatch } from '../../console/watch/start.ts'
 import { startWorkerProcess, type WorkerProcess } from '../connect/support/worker-process.ts'
-import { accessibilityFaults, describeInBrowser } from '../support/browser.ts'
+import { accessibilityFaults, allowChangesIn, describeInBrowser } from '../support/browser.ts'
 import { freePorts } from '../support/free-ports.ts'
 import { startBroker, type BrokerProcess } from '../support/start-broker.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { startTestConsole, type TestConsole } from '../support/test-console.ts'
+import { waitUntil } from '../support/wait-until.ts'
 
 const ALONE: Neighbours = { answering: () => [], share: () => () => new Map(), stop: async () => {} }
 const absent = (): Promise<never> => Promise.reject(new Error('this test has no host'))
@@ -30,7 +31,7 @@ await describeInBrowser('connectors on the page', (open) => {
     await broker?.stop()
   })
 
-  test('the page follows a connector that fails, one that is deleted, and a worker that dies', async () => {
+  test('the page pauses and restarts connectors, and follows one that is deleted and a worker that dies', async () => {
     const [folder, port] = [newPath('worker'), await freePorts(1)]
     const origin = `http://127.0.0.1:${port}`
     mkdirSync(folder)
@@ -70,9 +71,23 @@ await describeInBrowser('connectors on the page', (open) => {
     const row = (name: RegExp) => page.getByRole('row', { name })
     await page.getByRole('link', { name: 'Connectors' }).click()
     await row(/orders-2 Running 2 of 2/).waitFor()
+    const press = (name: string) =>
+      page.getByRole('dialog').getByRole('button', { name, exact: true }).click()
+    const stateOf = async (name: string): Promise<string> =>
+      (await fetch(`${origin}/connectors/${name}/status`)).text()
+    await row(/orders-2/).click()
+    await press('Pause')
+    await allowChangesIn(page)
+    await waitUntil(async () => !(await stateOf('orders-2')).includes('RUNNING'), 'the tasks pause')
+    await press('Resume')
+    await waitUntil(async () => !(await stateOf('orders-2')).includes('PAUSED'), 'the tasks resume')
+    await page.keyboard.press('Escape')
     await row(/archive Failed/).click()
     await page.getByRole('dialog').getByText('out.txt cannot be written').waitFor()
     expect(await accessibilityFaults(page)).toEqual([])
+    mkdirSync(`${folder}/absent`)
+    await press('Restart')
+    await waitUntil(async () => !(await stateOf('archive')).includes('FAILED'), 'the tasks restart')
     await fetch(`${origin}/connectors/archive`, { method: 'DELETE' })
     await page.getByRole('dialog').waitFor({ state: 'detached' })
     await worker.stop('SIGKILL')

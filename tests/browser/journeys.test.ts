@@ -2,8 +2,9 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 
-import { alterGroupOffsets } from '../../client/admin/groups.ts'
+import { alterGroupOffsets, listGroupOffsets } from '../../client/admin/groups.ts'
 import { createTopics } from '../../client/admin/topic-changes.ts'
+import { Cluster, Producer } from '../../client/api.ts'
 import { allChecked } from '../../client/errors.ts'
 import { href } from '../../console/page/kit/address.ts'
 import {
@@ -33,10 +34,12 @@ const VIEWS = [
   ['#/nodes/2', 'page-views'],
   ['#/topics', 'shipments'],
   ['#/topics/orders', /^peak \d/],
+  ['#/topics/orders/producers', 'cover all its topics'],
   ['#/topics/orders/consumers', 'billing'],
   ['#/topics/orders/settings', 'cleanup.policy'],
   ['#/groups', 'search-indexer'],
   ['#/groups/billing', 'Committed'],
+  ['#/clients', /^brokerkit \d/],
   ['#/problems', /No problems|Cause/],
   ['#/alerts/rules', 'node-gone'],
   ['#/alerts/channels', 'No channels'],
@@ -217,6 +220,32 @@ await describeInBrowser('the page', (open) => {
     },
     480_000,
   )
+
+  test("a topic names its producers as text, and an operator deletes a group's offsets for it", async () => {
+    const clientId = '<img src=x onerror=alert(1)>'
+    const cluster = new Cluster({ bootstrap: demo.bootstrap, clientId })
+    others.push({ stop: () => cluster.close() })
+    allChecked(await createTopics(cluster, [{ name: 'retired', partitions: 1 }]))
+    await new Producer(cluster).send({ topic: 'retired', value: 'last' })
+    const offsets = ['retired', 'orders'].map((topic) => ({ topic, partition: 0, offset: 0 }))
+    allChecked(await alterGroupOffsets(cluster, 'moved-on', offsets))
+    await web.running.picture.refresh()
+    const page = await open(`${web.url}#/topics/retired/producers`)
+    await button(page, clientId).click()
+    await page
+      .getByRole('dialog')
+      .getByText(/1 records?$/)
+      .waitFor()
+    expect(await page.locator('main img, dialog img').count()).toBe(0)
+
+    await page.goto(`${web.url}#/groups/moved-on`)
+    await button(page, 'Delete offsets').click()
+    await allowChangesIn(page)
+    await page.getByRole('dialog').getByLabel('Topic').selectOption('retired')
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete offsets' }).click()
+    await page.getByText('Deleted the offsets of 1 partition.').waitFor()
+    expect(await listGroupOffsets(cluster, 'moved-on')).toMatchObject([{ topic: 'orders' }])
+  })
 
   test('hostile names stay text, and each has its own view', async () => {
     const ids = [

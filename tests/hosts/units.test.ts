@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 
+import type { ClientList } from '../../common/client-list.ts'
 import { hostsStatus } from '../../provision/watch/status.ts'
 import { ext4Disks } from '../setup/small-disks.ts'
 import { lookAtPage } from '../support/hosts-console.ts'
@@ -70,6 +71,13 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'units on three hosts', ([nee
     await used.trial.onHost(2, 'systemctl daemon-reload; systemctl restart console')
     expect(await used.trial.property(2, 'console', 'UMask')).toBe('0066')
     await used.trial.waitUntilHealthy()
+  })
+
+  test('clients lists the consoles of all nodes', async () => {
+    const { stdout } = await used.trial.commandLine('clients', '--internal', '--json')
+    const { clients, gaps } = JSON.parse(stdout) as ClientList
+    const addresses = clients.filter(({ user }) => user === 'brokerkit-console').map(({ address }) => address)
+    expect([new Set(addresses), gaps]).toEqual([new Set(used.trial.hosts.map(({ address }) => address)), []])
   })
 
   test('ui shows three nodes', async () => {

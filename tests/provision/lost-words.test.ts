@@ -5,8 +5,10 @@
 import path from 'node:path'
 import process from 'node:process'
 
+import { Command } from 'commander'
 import { execa } from 'execa'
 
+import { takenByNpm } from '../../provision/lost-words.ts'
 import { EXIT_CODES } from '../../provision/operator/outcome.ts'
 import { VERBS } from '../../provision/verbs/registry.ts'
 import { tempFolder } from '../support/temp-folder.ts'
@@ -108,3 +110,9 @@ test.each([['stop'], ['start'], ['recover-meta', '--node', '1']])(
     expect(exitCode).toBe(EXIT_CODES.failed)
   },
 )
+
+test('a variable such as npm_config_audit=false is not taken for a consumed option', () => {
+  const program = new Command().addCommand(new Command('logs').option('--audit'))
+  expect(takenByNpm(program, ['logs'], { npm_config_audit: 'false' })).toBeUndefined()
+  expect(takenByNpm(program, ['logs'], { npm_config_audit: 'true' })).toContain('npm consumed --audit')
+})

@@ -85,6 +85,13 @@ export const NETWORK_KEYS = {
     min: 1,
     doc: 'Maximum number of partitions in a response to a DescribeTopicPartitions request.',
   },
+  'logger.level': {
+    type: 'string',
+    default: null,
+    values: ['error', 'warn', 'info', 'debug', 'trace'],
+    dynamic: 'cluster',
+    doc: "Level of the broker's own log. debug adds details and each refused request, and trace adds every request. Without this setting, the variable LOG_LEVEL applies, or else info.",
+  },
   'metrics.listener': {
     type: 'string',
     default: null,

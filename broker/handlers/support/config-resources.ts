@@ -22,6 +22,7 @@ import type { Condition } from '../../metadata/store.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import { type LazyList, lazyMap } from '../../../common/protocol/lazy-list.ts'
 import type { RequestContext } from '../context.ts'
+import { alterLogger } from './broker-loggers.ts'
 import { repeatedNames, toKafkaError } from './each-partition.ts'
 import { answerEach, groupEach } from './long-lists.ts'
 import { demandRightToOpen } from './opening.ts'
@@ -44,6 +45,8 @@ export interface ResourceChange {
   readonly keyWithoutValue: string | undefined
   /** Returns the new settings. `rowOf` returns the table row of a key of this resource. Throws KafkaError. */
   readonly apply: (current: Settings, rowOf: (key: string) => KeyRow | undefined) => Settings
+  /** It changes single settings, and keeps the others. */
+  readonly isIncremental?: true
   /** Called when the last result of `apply` is stored. */
   readonly onStored?: () => void
 }
@@ -93,6 +96,11 @@ async function alterResource(
     if (repeated !== undefined) throw invalid(`${repeated} is named more than once`)
     if (change.keyWithoutValue !== undefined) throw invalid(`${change.keyWithoutValue} has no value`)
     demandOnResource(context, 'alterConfigs', change)
+    if (resourceType === RESOURCE.brokerLogger && change.isIncremental) {
+      ownBrokerId(resourceName, context)
+      alterLogger(change, validateOnly, context)
+      return { errorCode: 0, errorMessage: null, resourceType, resourceName }
+    }
     const resource = resourceOf(change, context)
     let endedKey: string | undefined
     const next = (current: Settings): Settings => {
@@ -183,7 +191,9 @@ function resourceOf({ resourceType, resourceName }: ResourceChange, context: Req
 
 /** An INVALID_REQUEST error that lists the resource types with settings. */
 export function unknownType(resourceType: number): KafkaError {
-  return invalid(`resource type ${resourceType}: 2 (topic), 4 (broker) and 32 (group) have settings here`)
+  return invalid(
+    `resource type ${resourceType}: 2 (topic), 4 (broker) and 32 (group) have settings here, and 8 (broker logger) with IncrementalAlterConfigs`,
+  )
 }
 
 function topicResource(name: string, context: RequestContext): Resource {

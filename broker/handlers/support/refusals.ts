@@ -1,10 +1,9 @@
 /** Keeps the refusals that clients get again and again, whatever the error is (docs/design/symptoms.md). */
-import { CANARY_CLIENT } from '../../../common/canary.ts'
 import { type ErrorName, shortened } from '../../../common/protocol/errors.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
 import { Streak, streakKeyOf } from '../../../common/runtime/refusal-streak.ts'
 import type { LastingRefusal, OwnError, RecentRefusal, Refused } from '../../../common/runtime/symptoms.ts'
-import { isService } from '../../../common/services.ts'
+import { isOwnClient } from '../../../common/services.ts'
 import type { ImageDelta } from '../../metadata/image.ts'
 
 /** Healthy clients get these now and then, when a leader moves or a member leaves. They count only if one broker gives them without a pause. */
@@ -35,7 +34,6 @@ const RECENT_MS = 3_600_000
 const MAX_ATTEMPTS = 16
 const MAX_STREAKS = 1_000
 const MAX_REPORTED = 50
-const OWN_CLIENT = new RegExp(String.raw`^(broker-\d+(-watch)?|brokerkit-probe|${CANARY_CLIENT})$`)
 
 interface Entry {
   refused: Refused
@@ -61,7 +59,7 @@ export class Refusals {
   readonly add = (refused: Refused): void => {
     const { error, api, clientId = '', user = '' } = refused
     // The nodes' own services have findings of their own.
-    if (OWN_CLIENT.test(clientId) || isService(clientId) || isService(user)) return
+    if (isOwnClient(clientId, user)) return
     const nowMs = this.#clock.monotonicMs()
     this.#sweep(nowMs)
     const hasRoom = (key: string): boolean => this.#entries.size < MAX_STREAKS || this.#entries.has(key)

@@ -27,6 +27,7 @@ export function throttled(
   const throttleTimeMs = Math.max(asked, produced, quotas.busy(context, busyMs))
   if (throttleTimeMs > 0) {
     mute(throttleTimeMs)
+    context.throttledMs = throttleTimeMs
     const { clientId, clientHost: address, identity } = context
     const quota = throttleTimeMs > Math.max(asked, produced) ? 'request_percentage' : quotaOf(route)
     quotas.notePause(quota, { api: route.api.name, clientId, address, user: identity.user }, throttleTimeMs)

@@ -40,7 +40,7 @@ export const OPTIONS = {
   client: { value: 'ID', help: 'The same for a client.' },
   user: { value: 'NAME', help: 'The same for a user.' },
   broker: { value: 'ID', help: 'The same for a broker.' },
-  'broker-logger': { value: 'ID', help: 'The same for the loggers of a broker of Apache Kafka.' },
+  'broker-logger': { value: 'ID', help: 'The same for the loggers of a broker, as in root=DEBUG.' },
   ip: { value: 'ADDRESS', help: 'The same for an address.' },
   'client-metrics': { value: 'NAME', help: 'The same for a subscription to metrics of clients.' },
   group: { value: 'ID', help: 'The same for a group.' },

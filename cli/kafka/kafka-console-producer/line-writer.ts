@@ -3,22 +3,30 @@ import { addAbortSignal } from 'node:stream'
 
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { Producer } from '../../../client/producer/producer.ts'
+import type { ProducerRecord } from '../../../client/producer/record.ts'
 import { exceptionOf, ToolError } from '../../failures.ts'
 import type { Terminal } from '../../tool.ts'
-import type { LineFormat } from './line-format.ts'
 import { Lines, type LongLine } from './lines.ts'
 
 /** A line is longer than its record by its separators. This is the room for them. */
 const SEPARATOR_BYTES = 64 * 1024
 
+interface Format {
+  readonly topic: string
+  /** How many times longer than its record a line can be. Default: 1. */
+  readonly maxGrowth?: number
+  /** Undefined if the line has no record. */
+  recordOf(line: Buffer, lineNumber: number): ProducerRecord | undefined
+}
+
 export class LineWriter {
   lineNumber = 0
   #longLines = 0
   readonly #producer: Producer
-  readonly #format: LineFormat
+  readonly #format: Format
   readonly #terminal: Terminal
 
-  constructor(producer: Producer, format: LineFormat, terminal: Terminal) {
+  constructor(producer: Producer, format: Format, terminal: Terminal) {
     this.#producer = producer
     this.#format = format
     this.#terminal = terminal
@@ -46,7 +54,9 @@ export class LineWriter {
   }
 
   async *#input(stop: AbortSignal): AsyncGenerator<(Buffer | LongLine)[]> {
-    const lines = new Lines(this.#producer.settings.maxRequestBytes + SEPARATOR_BYTES)
+    const lines = new Lines(
+      this.#producer.settings.maxRequestBytes * (this.#format.maxGrowth ?? 1) + SEPARATOR_BYTES,
+    )
     try {
       for await (const chunk of addAbortSignal(stop, this.#terminal.streams.stdin))
         yield lines.push(chunk as Buffer)
@@ -64,12 +74,14 @@ export class LineWriter {
       logFailure(this.#terminal, this.#tooLong(line), this.#format.topic, undefined, line.longBytes)
       return true
     }
-    return this.#producer.write(this.#format.recordOf(line, this.lineNumber))
+    const record = this.#format.recordOf(line, this.lineNumber)
+    return record === undefined || this.#producer.write(record)
   }
 
   async #writeAndWait(line: Buffer | LongLine): Promise<void> {
     if ('longBytes' in line) throw syncFailure(this.#tooLong(line))
     const record = this.#format.recordOf(line, this.lineNumber)
+    if (record === undefined) return
     await Promise.all([this.#producer.send(record), this.#producer.flush()]).catch((error: unknown) => {
       throw syncFailure(error)
     })

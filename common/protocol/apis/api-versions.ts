@@ -40,5 +40,10 @@ export const ApiVersions = defineApi({
     checksLogEnd: t.boolean.versions('3+').default(false).tagged(1000),
     /** Our own, and only to our client: the broker knows `mirrorState` in Produce and in OffsetCommit. */
     takesCopies: t.boolean.versions('3+').default(false).tagged(1001),
+    /** Our own, and only to our client: the APIs that Apache Kafka does not have. */
+    ownApiKeys: t
+      .array({ apiKey: t.int16, minVersion: t.int16, maxVersion: t.int16 })
+      .versions('3+')
+      .tagged(1002),
   },
 })

@@ -1,8 +1,9 @@
-/** Resets the offsets of a group, and deletes a group. */
+/** Resets or deletes the offsets of a group, and deletes a group. */
 import { useEffect, useState } from 'preact/hooks'
 
 import {
   deleteGroup,
+  deleteOffsets,
   previewReset,
   resetOffsets,
   type ResetRow,
@@ -43,6 +44,14 @@ export function GroupActions({ group }: { group: string }) {
         dialog={(onClose) => <ResetDialog group={group} onClose={onClose} />}
       >
         Reset offsets
+      </Opener>
+      <Opener
+        right="offsets"
+        acl="Group delete"
+        icon="close"
+        dialog={(onClose) => <DeleteOffsetsDialog group={group} onClose={onClose} />}
+      >
+        Delete offsets
       </Opener>
       <Opener
         right="offsets"
@@ -223,6 +232,46 @@ function targetOf(to: ResetTarget['to'], number: number | null): ResetTarget | n
 
 function membersOf(group: string): number {
   return groups.value.find(({ id }) => id === group)?.members ?? 0
+}
+
+function DeleteOffsetsDialog({ group, onClose }: Closing & { group: string }) {
+  const committed =
+    useLoad(getGroup, { id: group }).data?.partitions.filter((row) => row.committed !== null) ?? []
+  const [topic, setTopic] = useState('')
+  const rows = committed.filter((row) => row.topic === topic)
+  const run = async (): Promise<void> => {
+    await ask(deleteOffsets, { group, topic })
+    onClose()
+    toast(`Deleted the offsets of ${plural(rows.length, 'partition')}.`)
+  }
+  return (
+    <Dialog
+      title={
+        <>
+          Delete offsets of <Text value={group} max={80} />
+        </>
+      }
+      onClose={onClose}
+      submit={{ label: 'Delete offsets', run, danger: true, disabled: rows.length === 0 }}
+    >
+      <SelectField
+        label="Topic"
+        value={topic}
+        options={[['', 'Choose a topic'], ...new Set(committed.map((row) => row.topic))]}
+        onChange={setTopic}
+      />
+      <p>
+        Do this for a topic that the group no longer reads. Its lag and its alerts end. If the group reads the
+        topic again, it begins where its auto.offset.reset says.
+      </p>
+      {rows.length > 0 && (
+        <Notice tone="warning">
+          The group loses its position in {plural(rows.length, 'partition')}, with a lag of{' '}
+          {count(rows.reduce((sum, { lag }) => sum + (lag ?? 0), 0))}.
+        </Notice>
+      )}
+    </Dialog>
+  )
 }
 
 function DeleteDialog({ group, onClose }: Closing & { group: string }) {

@@ -6,6 +6,7 @@ import { AccessView, MovesView, SettingsView } from '../changes/index.tsx'
 import { AclsOf, may, session, type IconName } from '../kit/index.ts'
 import { AlertsView } from '../views/alerts.tsx'
 import { AuditView } from '../views/audit.tsx'
+import { ClientsView } from '../views/clients.tsx'
 import { ConnectorsView } from '../views/connectors.tsx'
 import { GroupView } from '../views/group.tsx'
 import { GroupsView } from '../views/groups.tsx'
@@ -70,6 +71,7 @@ export const SECTIONS: readonly Section[] = [
       </AclsOf>
     ),
   },
+  { path: 'clients', title: 'Clients', icon: 'send', key: 'e', View: ClientsView },
   {
     path: 'schemas',
     title: 'Schemas',

@@ -5,7 +5,7 @@ import Plot from 'uplot'
 import { getHistory, type History, type Series } from '../../api/cluster.ts'
 import { useAllows } from './acls.tsx'
 import { Segments } from './fields.tsx'
-import { bytes, bytesRate, type Known, rate, seconds, short } from './format.ts'
+import { bytes, bytesRate, type Known, percent, rate, seconds, short } from './format.ts'
 import { useLoad } from './hooks.ts'
 import { isDark, zone } from './preferences.ts'
 import { param, setParams } from './router.ts'
@@ -46,11 +46,23 @@ const DURATION_STEPS = [
   43_200,
   ...POWERS_OF_TWO.map((days) => days * 86_400),
 ]
+const MILLISECONDS = {
+  format: (ms: Known) => (typeof ms === 'number' ? `${Number(ms.toPrecision(3))} ms` : short(ms)),
+}
 const UNITS: Record<Series['what'], { format: (value: Known) => string; steps?: number[] }> = {
   recordsRate: { format: rate },
   bytesRate: { format: bytesRate, steps: POWERS_OF_TWO },
   lag: { format: short },
-  canaryMs: { format: (ms) => (typeof ms === 'number' ? `${Number(ms.toPrecision(3))} ms` : short(ms)) },
+  canaryMs: MILLISECONDS,
+  queueMs: MILLISECONDS,
+  localMs: MILLISECONDS,
+  remoteMs: MILLISECONDS,
+  throttleMs: MILLISECONDS,
+  sendMs: MILLISECONDS,
+  cpuPercent: { format: (value) => percent(value && value / 100) },
+  heapBytes: { format: bytes, steps: POWERS_OF_TWO },
+  receivedRate: { format: bytesRate, steps: POWERS_OF_TWO },
+  sentRate: { format: bytesRate, steps: POWERS_OF_TWO },
   lagSeconds: { format: seconds, steps: DURATION_STEPS },
   bytes: { format: bytes, steps: POWERS_OF_TWO },
   usedBytes: { format: bytes, steps: POWERS_OF_TWO },
@@ -84,7 +96,8 @@ export function Chart({ title, lines: all }: { title: string; lines: readonly Li
   const data = useMemo(() => (whole && param('span') === '' ? sinceFirstSample(whole) : whole), [whole])
   const [pointed, setPointed] = useState<number | null>(null)
   const what = lines[0]?.series.what ?? 'lag'
-  const isHidden = useAllows()('Cluster describe') === false && /bytes/i.test(what)
+  const isHidden =
+    useAllows()('Cluster describe') === false && (/bytes/i.test(what) || lines[0]?.series.of === 'node')
   const box = usePlot(data, what, lines.length, setPointed)
 
   const valueOf = (line: number): string => {

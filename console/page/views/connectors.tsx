@@ -11,11 +11,14 @@ import {
   worstOf,
 } from '../../../diagnosis/connect-problems.ts'
 import { shellWord } from '../../../diagnosis/words.ts'
-import { getConnectors } from '../../api/connectors.ts'
+import { getConnectors, steerConnector } from '../../api/connectors.ts'
 import {
+  ask,
+  Button,
   Command,
   Dialog,
   Empty,
+  ErrorNotice,
   Facts,
   Loaded,
   Notice,
@@ -25,7 +28,9 @@ import {
   Status,
   Table,
   Text,
+  toast,
   type Tone,
+  useAction,
   useLoad,
 } from '../kit/index.ts'
 import { names, OPTIONAL } from './common.tsx'
@@ -36,6 +41,12 @@ const TONES = new Map<string, Tone>([
   ['PAUSED', 'neutral'],
   ['STOPPED', 'neutral'],
 ])
+
+const ACTIONS = {
+  restart: { title: 'Restart', icon: 'refresh' },
+  pause: { title: 'Pause', icon: 'pause' },
+  resume: { title: 'Resume', icon: 'play' },
+} as const
 
 export function ConnectorsView() {
   const load = useLoad(getConnectors, {}, 2000)
@@ -105,10 +116,28 @@ function State({ state }: WorkStatus) {
 
 function Details({ connector, onClose }: { connector: ConnectorStatus; onClose: () => void }) {
   const { name, state, tasks } = connector
-  const actions = state === 'PAUSED' || state === 'STOPPED' ? ['resume'] : ['restart', 'pause']
+  const actions: readonly (keyof typeof ACTIONS)[] =
+    state === 'PAUSED' || state === 'STOPPED' ? ['resume'] : ['restart', 'pause']
+  const steer = useAction(async (action: keyof typeof ACTIONS) => {
+    await ask(steerConnector, { name, action })
+    toast(`Asked the workers to ${action} the connector.`)
+  })
+  const buttons = actions.map((action) => (
+    <Button
+      key={action}
+      right="connectors"
+      icon={ACTIONS[action].icon}
+      busy={steer.isBusy}
+      onClick={() => steer.run(action)}
+    >
+      {ACTIONS[action].title}
+    </Button>
+  ))
   const errors = new Set([connector, ...tasks].flatMap(({ error }) => error ?? []))
   return (
     <Dialog title={<Text value={name} />} size="side" onClose={onClose}>
+      {state !== 'STOPPED' && <div class="row">{buttons}</div>}
+      <ErrorNotice error={steer.error} />
       <Facts
         facts={tasks.map((task) => [
           `Task ${task.id}${task.node === null ? '' : ` on node ${task.node}`}`,

@@ -1,4 +1,4 @@
-import { getBroker, type NodeRow } from '../../api/cluster.ts'
+import { getBroker, type NodeLoad, type NodeRow } from '../../api/cluster.ts'
 import { NodeActions } from '../changes/index.tsx'
 import {
   Badge,
@@ -15,6 +15,7 @@ import {
   param,
   rate,
   Segments,
+  session,
   setParams,
   SpanPicker,
   Table,
@@ -40,6 +41,13 @@ import { BrokersTable } from './nodes.tsx'
 
 /** A broker may have thousands of replicas, and their sizes change slowly. */
 const REPLICAS_MS = 5000
+const PHASES = [
+  ['queueMs', 'Queue'],
+  ['localMs', 'Local work'],
+  ['remoteMs', 'Replicas'],
+  ['throttleMs', 'Throttle'],
+  ['sendMs', 'Send'],
+] as const
 
 export function NodeView({ id }: { id: string }) {
   const node = overview.value?.nodes.find((each) => String(each.id) === id)
@@ -62,8 +70,8 @@ export function NodeView({ id }: { id: string }) {
     )
   }
   const [tone, state] = nodeState(node)
-  const line = (what: 'usedBytes' | 'freeBytes') => [
-    { label: page.title, series: { of: 'node', id: node.id, what } as const },
+  const line = (what: 'usedBytes' | 'freeBytes' | keyof NodeLoad, label = page.title) => [
+    { label, series: { of: 'node', id: node.id, what } as const },
   ]
   return (
     <Page
@@ -84,6 +92,24 @@ export function NodeView({ id }: { id: string }) {
     >
       <Findings findings={overview.value!.findings.filter((finding) => finding.node === node.id)} />
       <BrokersTable nodes={[node]} />
+      {session.value?.place !== 'other' && (
+        <>
+          <div class="columns">
+            <Chart title="Broker CPU, in percent of one core" lines={line('cpuPercent')} />
+            <Chart title="Broker heap" lines={line('heapBytes')} />
+          </div>
+          <div class="columns">
+            <Chart
+              title="Network"
+              lines={[...line('receivedRate', 'Received'), ...line('sentRate', 'Sent')]}
+            />
+            <Chart
+              title="Mean time of a produce request"
+              lines={PHASES.flatMap(([what, label]) => line(what, label))}
+            />
+          </div>
+        </>
+      )}
       <div class="columns">
         <Chart title="Disk used" lines={line('usedBytes')} />
         <Chart title="Disk free" lines={line('freeBytes')} />

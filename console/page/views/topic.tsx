@@ -20,6 +20,7 @@ import {
   useLoad,
 } from '../kit/index.ts'
 import { TopicMessages } from '../messages/index.tsx'
+import { Clients } from './clients.tsx'
 import {
   DETAIL_MS,
   figures,
@@ -70,6 +71,7 @@ function Topic({ detail }: { detail: TopicDetail }) {
     ...(may('messages')
       ? [{ path: 'messages', title: 'Messages', view: <TopicMessages topic={topic.name} /> }]
       : []),
+    { path: 'producers', title: 'Producers', view: <Clients topic={topic.name} /> },
     {
       path: 'consumers',
       title: 'Consumers',

@@ -117,6 +117,37 @@ describe('a connection', () => {
     await waitUntil(scene.closed, 'it is closed')
   })
 
+  test('tells when a waiting request was received, and how long an unread response has taken', async () => {
+    const [client, socket] = duplexPair({ highWaterMark: 10 })
+    const clock = new ManualClock()
+    const queuedMs: number[] = []
+    const sends: [string, number][] = []
+    const connection = new Connection({
+      socket,
+      clientHost: '127.0.0.1',
+      listener: 'PLAINTEXT',
+      async serve(frame, { receivedMs }) {
+        queuedMs.push(clock.monotonicMs() - receivedMs!())
+        return String(frame) === 'large' ? [Buffer.alloc(100_000)] : null
+      },
+      onSlowSend: (frame, ms) => void sends.push([String(frame), ms]),
+      maxFrameBytes: 1000,
+      memory: new RequestMemory(1_000_000, clock),
+      buffers: new BufferPool(1_000_000),
+      maxIdleMs: -1,
+      clock,
+      logger: silentLogger,
+      onClose: () => {},
+    })
+    client.write(Buffer.concat(['large', 'next'].map(framed)))
+    await waitUntil(() => socket.writableNeedDrain, 'the response waits')
+    clock.advance(300)
+    client.resume()
+    await waitUntil(() => queuedMs.length === 2, 'both are served')
+    expect([queuedMs, sends]).toEqual([[0, 300], [['large', 300]]])
+    connection.destroy()
+  })
+
   test('serves one request at a time, and answers in order', async () => {
     const waiting: (() => void)[] = []
     const served: string[] = []

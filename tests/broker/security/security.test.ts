@@ -1,4 +1,4 @@
-/** Logins at a real broker over TLS. The broker logs at debug level, and the last test searches its output for secrets. */
+/** Logins at a real broker over TLS. The broker logs at trace level, and the last test searches its output for secrets. */
 import { createHash } from 'node:crypto'
 import { openSync, readFileSync, writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
@@ -49,7 +49,7 @@ let probes = 0
 beforeAll(async () => {
   writeFileSync(jwksFile, JSON.stringify(provider.jwks))
   broker = await startBroker({
-    environment: { LOG_LEVEL: 'debug' },
+    environment: { LOG_LEVEL: 'trace' },
     overrides: {
       ...saslSettings({}, 'SASL_SSL'),
       ...tlsSettings(leaf),

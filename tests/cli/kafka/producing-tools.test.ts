@@ -1,9 +1,14 @@
 /** What the recordings of the three producing tools cannot show: our options, odd input, Ctrl+C and bounded memory. */
 import { PassThrough, Readable } from 'node:stream'
 
+import { JsonFormat } from '../../../cli/kafka/kafka-console-producer/json-format.ts'
 import { Lines } from '../../../cli/kafka/kafka-console-producer/lines.ts'
 import { Tally } from '../../../cli/kafka/kafka-producer-perf-test/tally.ts'
+import { createTopics } from '../../../client/admin/topic-changes.ts'
 import { Cluster } from '../../../client/cluster.ts'
+import { Producer } from '../../../client/producer/producer.ts'
+import type { RawHit } from '../../../console/messages/reader/batches.ts'
+import { LINES } from '../../../console/messages/reader/lines.ts'
 import { readBack, valuesOf } from '../../client/producer/read-back.ts'
 import { type BrokerProcess, startBroker } from '../../support/start-broker.ts'
 import { waitUntil } from '../../support/wait-until.ts'
@@ -54,6 +59,87 @@ describe('kafka-console-producer', () => {
       expect.stringContaining('--broker-list is called --bootstrap-server now.'),
     ])
     expect(await readBack(cluster, 'bytes')).toMatchObject([{ value }])
+  })
+
+  test("imports the console consumer's JSON with keys, headers, timestamps and partitions", async () => {
+    await createTopics(
+      cluster,
+      ['exported', 'imported'].map((name) => ({ name, partitions: 3 })),
+    )
+    const odd = Buffer.from([0xe4, 0, 0xff])
+    const timestamp = Date.now() - 60_000
+    const producer = new Producer(cluster)
+    await producer.sendAll(
+      [
+        {
+          partition: 2,
+          key: 'a\nb',
+          value: '{"base64":"text"}',
+          headers: [
+            { key: 'h', value: odd },
+            { key: 'h', value: null },
+          ],
+        },
+        { partition: 1, key: odd, value: null },
+        { partition: 1, key: null, value: '' },
+      ].map((record, index) => ({ ...record, topic: 'exported', timestamp: timestamp + index })),
+    )
+    await producer.close()
+    const linesOf = async (topic: string): Promise<string[]> =>
+      (await run('console-consumer', `--topic ${topic} --from-beginning --exit-at-end --output json`)).stdout
+        .trim()
+        .split('\n')
+        .sort()
+    const exported = await linesOf('exported')
+    const stdin = Buffer.from(`\uFEFF${exported.join('\r\n')}\r\n\r\n`)
+    expect(
+      (await produce('--topic imported --input json --keep-partitions --fail-on-error', { stdin })).code,
+    ).toBe(0)
+    expect(await linesOf('imported')).toEqual(exported.map((line) => line.replace('exported', 'imported')))
+    expect(exported).toHaveLength(3)
+  })
+
+  test("imports the web UI's export, and leaves out aborted records and gaps with a warning", async () => {
+    const hit = {
+      partition: 0,
+      offset: 0,
+      timestamp: Date.now() - 5000,
+      key: Buffer.from([0xff]),
+      value: Buffer.from('ä'),
+      headers: [],
+    }
+    const hits = [
+      { ...hit, transaction: 'aborted' },
+      { error: 'Offsets 1 to 2 are missing.' },
+      { ...hit, transaction: 'committed' },
+    ] as RawHit[]
+    const stdin = Buffer.from(hits.flatMap((one) => [...LINES.jsonl.of(one)]).join(''))
+    const { code, stderr } = await produce('--topic from-page --input json', { stdin })
+    expect([code, stderr.match(/Line \d is left out/g)]).toEqual([
+      0,
+      ['Line 1 is left out', 'Line 2 is left out'],
+    ])
+    expect(await readBack(cluster, 'from-page')).toMatchObject([
+      { key: hit.key, value: hit.value, timestamp: hit.timestamp },
+    ])
+  })
+
+  test.each([
+    ['plain text', 'it is not JSON'],
+    ['{"id":1}', 'it has no field "value"'],
+    ['{"value":{"id":1}}', '"value" must be a string'],
+    ['{"valueSchemaId":1,"value":{"id":1}}', 'Add --schema'],
+    ['{"value":"","timestamp":"yesterday"}', '"timestamp" is missing or not valid'],
+  ])('--input json refuses %s', async (line, reason) => {
+    const { code, stderr } = await produce('--topic refused --input json', { stdin: Buffer.from(line) })
+    expect([code, stderr]).toEqual([1, expect.stringContaining(reason)])
+  })
+
+  test("gives a schema's encoder every digit of a long", () => {
+    const format = new JsonFormat('longs', false, () => {})
+    format.encoders = { value: (text) => text }
+    const value = '{"id":9007199254740993,"price":1.10}'
+    expect(String(format.recordOf(Buffer.from(`{"valueSchemaId":1,"value":${value}}`), 1)!.value)).toBe(value)
   })
 
   test('reports a line without an end in sight, goes on, and exits with 1 for --fail-on-error', async () => {

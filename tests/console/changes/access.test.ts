@@ -11,6 +11,7 @@ import { allChecked } from '../../../client/errors.ts'
 import { Producer } from '../../../client/producer/producer.ts'
 import * as access from '../../../console/api/access.ts'
 import * as changes from '../../../console/api/changes.ts'
+import { listClients } from '../../../console/api/clients.ts'
 import * as moves from '../../../console/api/moves.ts'
 import { listAudit, logOut } from '../../../console/api/session.ts'
 import { getBrokerSettings } from '../../../console/api/settings.ts'
@@ -162,6 +163,8 @@ test("an administrator of the page has no more than the Kafka user's rights", as
         offsets: [{ topic: 'orders', partition: 0, from: 0, to: 0 }],
       }),
     () => ann.call(changes.deleteGroup, { group: 'billing' }),
+    () => ann.call(changes.deleteOffsets, { group: 'billing', topic: 'orders' }),
+    () => ann.call(listClients, {}),
     () => ann.call(getBrokerSettings, {}),
     () => ann.call(moves.planMoves, { wish: { of: 'node', node: 1 } }),
     () => ann.call(moves.setThrottle, { bytesPerSecond: null }),

@@ -81,3 +81,22 @@ test("after the schemas' files were removed, doctor's command lets the registry 
     id: 101,
   })
 }, 600_000)
+
+test('clients lists a producer with its topic, and the services only on request', async () => {
+  const cluster = new Cluster({
+    ...(await clusterOptionsOf(readClientProperties(path.join(folder, 'shop.properties')))),
+    clientId: 'check\nout',
+  })
+  const producer = new Producer(cluster)
+  await producer.send({ topic: 'orders', value: 'x' })
+  await producer.close()
+  cluster.close()
+  const table = await run('clients')
+  expect(table).toMatch(/^check\?out +shop +127\.0\.0\.1 +brokerkit [\d.]+ .* orders /m)
+  expect(table).not.toContain('brokerkit-schemas')
+  expect(await run('clients --internal')).toContain('brokerkit-schemas')
+  expect(JSON.parse(await run('clients --topic orders --json'))).toMatchObject({
+    clients: [{ user: 'shop' }],
+    gaps: [],
+  })
+}, 600_000)

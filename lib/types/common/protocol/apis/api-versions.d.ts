@@ -37,4 +37,14 @@ export declare const ApiVersions: import("../schema.js").Api<{
     readonly checksLogEnd: import("../schema.js").Field<boolean, boolean, true>;
     /** Our own, and only to our client: the broker knows `mirrorState` in Produce and in OffsetCommit. */
     readonly takesCopies: import("../schema.js").Field<boolean, boolean, true>;
+    /** Our own, and only to our client: the APIs that Apache Kafka does not have. */
+    readonly ownApiKeys: import("../schema.js").Field<import("../schema.js").Decoded<{
+        apiKey: import("../schema.js").Field<number, number, false>;
+        minVersion: import("../schema.js").Field<number, number, false>;
+        maxVersion: import("../schema.js").Field<number, number, false>;
+    }>[], readonly {
+        readonly apiKey: number;
+        readonly maxVersion: number;
+        readonly minVersion: number;
+    }[], true>;
 }>;

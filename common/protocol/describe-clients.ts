@@ -1,0 +1,43 @@
+/** DescribeClients is our own API: it lists the clients of one broker. Kafka's keys are far lower. */
+import { defineApi, t } from './schema.ts'
+
+/** A client, and each topic that it uses, is listed for this long after its last request. */
+export const CLIENTS_KEPT_MS = 10 * 60_000
+
+export const DescribeClients = defineApi({
+  key: 20_002,
+  name: 'DescribeClients',
+  versions: '0',
+  flexible: '0+',
+  request: {
+    /** Lists only the clients of this topic. Empty: all clients. */
+    topic: t.string,
+  },
+  response: {
+    errorCode: t.int16,
+    errorMessage: t.string,
+    /** The broker has reached its limit of clients or topics lately, so some are missing. */
+    isPartial: t.boolean,
+    clients: t.array({
+      user: t.string,
+      address: t.string,
+      clientId: t.string,
+      software: t.string,
+      connections: t.int32,
+      idleMs: t.int64,
+      /** The next five counts cover this time. */
+      windowMs: t.int64,
+      requests: t.int64,
+      batchesIn: t.int64,
+      recordsIn: t.int64,
+      bytesIn: t.int64,
+      bytesOut: t.int64,
+      /** Empty if there was none. */
+      lastError: t.string,
+      lastErrorApi: t.string,
+      lastErrorAgoMs: t.int64,
+      writes: t.array(t.string),
+      reads: t.array(t.string),
+    }),
+  },
+})

@@ -1,0 +1,5 @@
+/** The clients of the cluster. The console asks the brokers as the visitor, who needs Describe on the cluster. */
+import type { ClientList } from '../../common/client-list.ts'
+import { call } from './call.ts'
+
+export const listClients = call<{ topic?: string }, ClientList>('clients.list', 'view')

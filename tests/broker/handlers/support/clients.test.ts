@@ -1,0 +1,66 @@
+import { Clients, MAX_CLIENTS, MAX_TOPICS } from '../../../../broker/handlers/support/clients.ts'
+import type { Session } from '../../../../broker/security/sessions.ts'
+import type { ConnectionInfo } from '../../../../common/protocol/connection-info.ts'
+import { CLIENTS_KEPT_MS } from '../../../../common/protocol/describe-clients.ts'
+import { ManualClock } from '../../../support/manual-clock.ts'
+
+const SESSION = { identity: { user: 'shop' }, library: 'lib 1.0' } as Session
+let clock: ManualClock
+let clients: Clients
+
+beforeEach(() => {
+  clock = new ManualClock()
+  clients = new Clients(clock)
+})
+
+function connect() {
+  const closer = new AbortController()
+  const connection = { clientHost: '192.0.2.7', signal: closer.signal } as ConnectionInfo
+  return {
+    request: (clientId: string) => clients.request(connection, SESSION, clientId, clock.monotonicMs()),
+    close: () => closer.abort(),
+  }
+}
+
+const described = () => clients.all().map((client) => client.describe(clock.monotonicMs(), () => true))
+
+test('the connections of one client count together, and it is listed for ten minutes after the last', () => {
+  const both = [connect(), connect()]
+  for (const connection of both) connection.request('checkout')!.wrote('orders', 100, 2)
+  expect(described()).toMatchObject([{ connections: 2, requests: 2, bytesIn: 200, writes: ['orders'] }])
+  for (const connection of both) connection.close()
+  clock.advance(CLIENTS_KEPT_MS)
+  expect(described()).toMatchObject([{ connections: 0, requests: 0, writes: ['orders'] }])
+  clock.advance(1)
+  expect(described()).toEqual([])
+})
+
+test('the counts of a steady client give its rate at any time', () => {
+  const connection = connect()
+  for (let second = 1; second <= 200; second++) {
+    connection.request('steady')!.read('orders', 1000)
+    clock.advance(1000)
+    const { bytesOut, windowMs } = described()[0]!
+    expect([bytesOut / windowMs, windowMs <= 60_000]).toEqual([1, true])
+  }
+})
+
+test('ever new client ids take no more than the limit, and push out no connected client', () => {
+  connect().request('stays')
+  const restless = connect()
+  for (let number = 0; number < 2 * MAX_CLIENTS; number++) restless.request(`${number} ${'x'.repeat(1000)}`)
+  const all = described()
+  expect([all.length, all[0]!.clientId, all.at(-1)!.clientId.length]).toEqual([MAX_CLIENTS, 'stays', 201])
+})
+
+test('beyond the limits the list says that it is partial, and the room returns', () => {
+  const wide = connect()
+  for (let number = 0; number <= MAX_TOPICS; number++) wide.request('wide')!.read(`t${number}`, 0)
+  expect([clients.isPartial, described()[0]!.reads.length]).toEqual([true, MAX_TOPICS])
+  clock.advance(CLIENTS_KEPT_MS + 1)
+  wide.request('wide')!.read('new', 0)
+  expect([clients.isPartial, described()[0]!.reads]).toEqual([false, ['new']])
+
+  for (let number = 1; number < MAX_CLIENTS; number++) connect().request(`c${number}`)
+  expect([connect().request('late'), clients.isPartial]).toEqual([undefined, true])
+})
