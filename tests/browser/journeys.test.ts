@@ -142,7 +142,7 @@ await describeInBrowser('the page', (open) => {
     const viewer = await another({ role: 'viewer' })
     const page = await open(viewer.url)
     const writing = page.getByRole('button', {
-      name: /create|delete|reset|silence|produce|move|edit|add|test|allow|change|elect|empty/i,
+      name: /create|delete|reset|silence|produce|move|edit|add\b|test|allow|change|elect|empty/i,
     })
     for (const [address, text] of VIEWS.slice(0, -1)) {
       await page.goto(viewer.url + address)

@@ -9,10 +9,10 @@ describe('ListConfigResources', () => {
     return answer!.configResources.map(({ resourceType, resourceName }) => `${resourceType} ${resourceName}`)
   }
 
-  test('v1 lists brokers and topics, or only the requested types', async () => {
-    expect(await list(1, [])).toEqual(['4 1', '2 a', '2 b'])
+  test('v1 lists brokers, their loggers and topics, or only the requested types', async () => {
+    expect(await list(1, [])).toEqual(['4 1', '8 1', '2 a', '2 b'])
     expect(await list(1, [2])).toEqual(['2 a', '2 b'])
-    expect(await list(1, [4, 8, 16, 32])).toEqual(['4 1'])
+    expect(await list(1, [4, 8, 16, 32])).toEqual(['4 1', '8 1'])
   })
 
   test('v0 returns nothing, because it can only list client metrics', async () => {
