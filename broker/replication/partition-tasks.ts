@@ -19,10 +19,10 @@ export class PartitionTasks {
 
   /**
    * Runs `task`, unless the partition already has a task that waits or runs. `task` must not reject, and must
-   * call `end`.
+   * call `end`. Topics take turns, so a small one does not wait for the creation of a large one.
    */
-  begin(key: string, task: () => Promise<void>): void {
-    if (!this.#tasks.has(key)) this.#tasks.set(key, this.#pool.run(task))
+  begin(key: string, task: () => Promise<void>, topic?: string): void {
+    if (!this.#tasks.has(key)) this.#tasks.set(key, this.#pool.run(task, topic))
   }
 
   /** The partition's task is over in this turn of the event loop. From now on, begin() starts a new one. */

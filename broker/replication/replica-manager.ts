@@ -495,14 +495,15 @@ export class ReplicaManager {
 
   /** Changes the partition to what the latest image wants. Each partition has one task at a time. */
   #reconcile(name: string, index: number): void {
-    this.#tasks.begin(keyOf(name, index), async () => {
+    const task = async (): Promise<void> => {
       try {
         await this.#converge(name, index)
       } catch (error) {
         this.#logger.error({ error, topic: name, partition: index }, 'cannot set up the partition')
         this.#options.clock.after(RETRY_MS, () => this.#reconcileIfDifferent(name, index))
       }
-    })
+    }
+    this.#tasks.begin(keyOf(name, index), task, name)
   }
 
   /** Runs `action` as the partition's task. Changes that the image wants in the meantime come afterwards. */

@@ -115,6 +115,11 @@ export class PieceQueue {
   }
 }
 
+interface WaitingTask {
+  readonly run: () => Promise<void>
+  next?: WaitingTask
+}
+
 /**
  * Runs thousands of short tasks, a few at a time, and lets other work use the event loop in between. So a broker that
  * takes over the partitions of a lost broker continues to serve its clients.
@@ -122,9 +127,8 @@ export class PieceQueue {
 export class TaskPool {
   readonly #clock: Clock
   readonly #atOnce: number
-  /** Tasks in order. Those before `#next` have started. */
-  #tasks: (() => Promise<void>)[] = []
-  #next = 0
+  /** The waiting tasks of each group, in order. The group whose turn is next comes first. */
+  readonly #groups = new Map<string, { first: WaitingTask; last: WaitingTask }>()
   #workers = 0
   #sliceStartMs: number
   #rest: Promise<void> | undefined
@@ -136,10 +140,16 @@ export class TaskPool {
     this.#sliceStartMs = clock.monotonicMs()
   }
 
-  /** Runs `task` when its turn comes, but never before this method has returned. Settles like the task. */
-  run(task: () => Promise<void>): Promise<void> {
+  /**
+   * Runs `task` when its turn comes, but never before this method has returned. Settles like the task. Groups take turns,
+   * so that a large one holds up no other.
+   */
+  run(task: () => Promise<void>, group = ''): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#tasks.push(() => task().then(resolve, reject))
+      const waiting = { run: () => task().then(resolve, reject) }
+      const queue = this.#groups.get(group)
+      if (queue === undefined) this.#groups.set(group, { first: waiting, last: waiting })
+      else queue.last = queue.last.next = waiting
       if (this.#workers < this.#atOnce) void this.#work()
     })
   }
@@ -147,15 +157,12 @@ export class TaskPool {
   async #work(): Promise<void> {
     this.#workers += 1
     await Promise.resolve()
-    while (this.#next < this.#tasks.length) {
-      const task = this.#tasks[this.#next]!
-      this.#next += 1
-      // A pool may be busy for hours, so it must not keep what has started.
-      if (this.#next * 2 >= this.#tasks.length) {
-        this.#tasks = this.#tasks.slice(this.#next)
-        this.#next = 0
-      }
-      await task()
+    // The iteration also visits the groups that are added meanwhile.
+    for (const [group, queue] of this.#groups) {
+      const { run, next } = queue.first
+      this.#groups.delete(group)
+      if (next !== undefined) this.#groups.set(group, { first: next, last: queue.last })
+      await run()
       if (this.#clock.monotonicMs() - this.#sliceStartMs >= SLICE_MS) await this.#letOthersRun()
     }
     this.#workers -= 1

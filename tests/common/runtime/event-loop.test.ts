@@ -79,6 +79,14 @@ test('starts tasks in order, with at most the given number at once', async () =>
   expect(begun).toEqual(Array.from({ length: 20 }, (_, id) => id))
 })
 
+test('groups take turns, each in its own order', async () => {
+  const pool = new TaskPool(new ManualClock(), 2)
+  const begun: string[] = []
+  const tasks = ['a1', 'a2', 'a3', 'a4', 'b1', 'c1', 'c2']
+  await Promise.all(tasks.map((name) => pool.run(async () => void begun.push(name), name[0])))
+  expect(begun).toEqual(['a1', 'b1', 'c1', 'a2', 'c2', 'a3', 'a4'])
+})
+
 test('starts a task only after run() has returned, and continues after a failure', async () => {
   const pool = new TaskPool(new ManualClock(), 1)
   let began = false
