@@ -1,4 +1,5 @@
 /** Registers the metrics of every part of the broker. Values are computed only when the metrics are read. */
+import { getHeapStatistics } from 'node:v8'
 import type { Config } from './config/config.ts'
 import type { TransactionCoordinator } from './coordinator/transaction-coordinator.ts'
 import type { FetchSessions } from './handlers/support/fetch-sessions.ts'
@@ -20,7 +21,7 @@ import type { ExpiredArrivals } from './storage/cleaner/expired-arrivals.ts'
 import type { Quotas } from './handlers/support/quotas.ts'
 import type { Refusals } from './handlers/support/refusals.ts'
 import { heapUse } from '../common/runtime/heap.ts'
-import type { Symptoms } from '../common/runtime/symptoms.ts'
+import type { LoadCounters, Symptoms } from '../common/runtime/symptoms.ts'
 import { CANARY_TOPIC, namesWithoutCanary } from '../common/canary.ts'
 import type { RecentErrors } from '../common/runtime/recent-errors.ts'
 import type { StateLimits } from './config/state-limits.ts'
@@ -78,6 +79,19 @@ export function symptomsOf({
       .map((one) => (one.kind === 'producer_ids' ? { ...one, ...logs.producerPool.report } : one)),
     errors: errors.all,
     kept: { partitions: [...logs.logs()].length, connections: connections.size },
+  }
+}
+
+export function loadOf(metrics: Metrics, { connections }: WatchedParts): LoadCounters {
+  const { user, system } = process.cpuUsage()
+  const { bytesRead, bytesWritten } = connections.traffic
+  return {
+    heapBytes: getHeapStatistics().used_heap_size,
+    cpuMs: (user + system) / 1000,
+    receivedBytes: bytesRead,
+    sentBytes: bytesWritten,
+    produces: metrics.requestsOf('Produce'),
+    produceMs: metrics.phasesMs('Produce'),
   }
 }
 

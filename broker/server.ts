@@ -17,7 +17,7 @@ import { GroupCoordinator } from './coordinator/group-coordinator.ts'
 import { TransactionCoordinator } from './coordinator/transaction-coordinator.ts'
 import type { InternalTopicSpec } from './coordinator/internal-topic.ts'
 import { TransactionVerification } from './coordinator/transactions/verification.ts'
-import { symptomsOf, watchParts } from './broker-metrics.ts'
+import { loadOf, symptomsOf, watchParts } from './broker-metrics.ts'
 import { Backup, type BackupOptions } from './bucket/backup.ts'
 import { TieredStorage } from './bucket/tier/tiered-storage.ts'
 import { countSend, createDispatch, overlaps } from './dispatch.ts'
@@ -697,7 +697,10 @@ export class BrokerServer {
     const addresses = [metricsAddress, socket].filter((address) => address !== undefined)
     if (addresses.length > 0) this.#closers.push('process metrics', watchProcess(this.metrics))
     for (const address of addresses) {
-      const listener = new MetricsListener(address, this.metrics, this.#logger, () => symptomsOf(watched))
+      const listener = new MetricsListener(address, this.metrics, this.#logger, () => ({
+        ...symptomsOf(watched),
+        load: loadOf(this.metrics, watched),
+      }))
       try {
         await listener.open()
       } catch (error) {

@@ -138,7 +138,7 @@ async function startParts(
         picture,
         problems,
         () => watch.bucket?.(),
-        () => [...(clients?.samples() ?? []), ...(watch.samples?.() ?? [])],
+        () => clients?.samples() ?? [],
       ),
     ),
     await tried('messages', startMessages),

@@ -4,7 +4,6 @@ import type { Logger } from '../common/runtime/logger.ts'
 import type { ClusterOptions } from '../client/cluster.ts'
 import type { BucketStatus } from '../diagnosis/bucket-problems.ts'
 import type { Finding } from '../diagnosis/finding.ts'
-import type { Sample } from './history/series.ts'
 import type { Handler } from './http/handler.ts'
 import type { Picture } from './picture/picture.ts'
 import type { ConsoleSecrets, ConsoleSettings } from './settings.ts'
@@ -63,8 +62,6 @@ export interface Watch extends Part, Changing<readonly Finding[]> {
   isBooting?(): boolean
   /** Undefined without a bucket. */
   bucket?(): BucketStatus | undefined
-  /** The load of the nodes, for the charts. */
-  samples?(): Sample[]
   /** The calls for facts that only the watch has. */
   readonly handlers?: readonly Handler[]
   metrics?(): string

@@ -11824,7 +11824,7 @@ function merged(parts) {
     address,
     clientId,
     software,
-    isInternal: isOwnClient(clientId, user),
+    isInternal: isOwnClient(clientId, user) || clientId === "brokerkit-admin",
     brokers: parts.map(({ broker }) => broker).sort((a, b) => a - b),
     connections: sum(({ connections }) => connections),
     idleMs: Math.min(...parts.map(({ idleMs }) => idleMs)),

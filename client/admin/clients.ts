@@ -65,7 +65,7 @@ function merged(parts: readonly OfBroker[]): ClientDescription {
     address,
     clientId,
     software,
-    isInternal: isOwnClient(clientId, user),
+    isInternal: isOwnClient(clientId, user) || clientId === 'brokerkit-admin',
     brokers: parts.map(({ broker }) => broker).sort((a, b) => a - b),
     connections: sum(({ connections }) => connections),
     idleMs: Math.min(...parts.map(({ idleMs }) => idleMs)),

@@ -39,6 +39,11 @@ export class Metrics {
     return this.#seriesOf(api).phasesMs
   }
 
+  requestsOf(api: string): number {
+    const { answered, failed, unanswered } = this.#seriesOf(api).outcomes
+    return answered + failed + unanswered
+  }
+
   #seriesOf(api: string): RequestSeries {
     let series = this.#requests.get(api)
     if (series === undefined) {

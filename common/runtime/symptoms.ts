@@ -1,4 +1,5 @@
 /** What a broker reports of its clients' troubles and of its heap. Other releases read this, so fields may only be added. */
+import type { RequestPhase } from './metrics.ts'
 import type { RecentError } from './recent-errors.ts'
 import type { StateReport } from './state-kinds.ts'
 
@@ -123,7 +124,19 @@ export interface RemovedRecords {
   readonly isCompacted: boolean
 }
 
+/** All but `heapBytes` count since the start of the broker. */
+export interface LoadCounters {
+  readonly heapBytes: number
+  readonly cpuMs: number
+  readonly receivedBytes: number
+  readonly sentBytes: number
+  readonly produces: number
+  readonly produceMs: Readonly<Record<RequestPhase, number>>
+}
+
 export interface Symptoms {
+  /** Missing up to release 0.5. */
+  readonly load?: LoadCounters
   readonly broker: number
   readonly uptimeMs: number
   readonly refusals: readonly LastingRefusal[]

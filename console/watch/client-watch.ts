@@ -19,6 +19,7 @@ import type { Changing, Context, Neighbours } from '../parts.ts'
 import type { Picture } from '../picture/picture.ts'
 import type { Check } from './check.ts'
 import type { Look } from './looking.ts'
+import { LoadMeter } from './node-load.ts'
 import { isCurrent, type Scene } from './node-problems.ts'
 import { topicProblems } from '../../diagnosis/topic-problems.ts'
 import { nodeOfBroker } from '../../common/broker-ids.ts'
@@ -49,6 +50,7 @@ export class ClientWatch implements Check {
   readonly #canary: Canary
   /** Of all nodes whose consoles answer. */
   readonly #all: () => ClientsReport
+  readonly #load = new LoadMeter()
   #symptoms: readonly Symptoms[] = []
 
   constructor(
@@ -143,14 +145,23 @@ export class ClientWatch implements Check {
     )
   }
 
-  /** For the chart: the time in which the slowest broker of each node wrote and returned a record. A failure is a gap. */
+  /** For the charts: each node's load, and the time in which its slowest broker wrote and returned a record. A failure is a gap. */
   samples(): Sample[] {
-    const { canary } = this.#all()
+    const { canary, symptoms } = this.#all()
     return this.#settings.nodes.flatMap(({ id, brokers }): Sample[] => {
-      const all = canary
-        .filter(({ broker }) => brokers.some((one) => one.id === broker))
+      const isOwn = ({ broker }: { readonly broker: number }): boolean =>
+        brokers.some((one) => one.id === broker)
+      const times = canary
+        .filter(isOwn)
         .map(({ times: { write = NaN, read = NaN }, failure }) => (failure ? NaN : write + read))
-      return all.length === 0 ? [] : [[keyOf({ of: 'node', id, what: 'canaryMs' }), Math.max(...all)]]
+      const values = {
+        ...(times.length > 0 && { canaryMs: Math.max(...times) }),
+        ...this.#load.take(symptoms.filter(isOwn)),
+      }
+      return Object.entries(values).map(([what, value]) => [
+        keyOf({ of: 'node', id, what: what as keyof typeof values }),
+        value,
+      ])
     })
   }
 

@@ -4,11 +4,9 @@ import { bucketSignsIn, type BucketSigns } from '../../diagnosis/bucket-problems
 import type { ServiceSigns } from '../../diagnosis/node-problems.ts'
 import { samplesOf, versionIn } from '../../diagnosis/samples.ts'
 import { unreadableIn } from '../../diagnosis/schema-problems.ts'
-import type { NodeLoad } from '../api/cluster.ts'
 import type { OwnNode } from '../settings.ts'
 import type { HostSources } from './host-sources.ts'
 import { NO_MEMORY, type Memory } from './memory.ts'
-import { LoadMeter } from './node-load.ts'
 import type { Readiness } from '../../diagnosis/readiness.ts'
 
 /** Consoles of different releases read this, so a field may be added, but not changed. What is missing is not known. */
@@ -44,7 +42,6 @@ export interface BrokersReport {
   readonly isShortOfSpace: boolean
   readonly topicsWithoutKey: number
   readonly bucket?: BucketSigns | undefined
-  readonly load?: NodeLoad | undefined
 }
 
 /** sysinit.target gives the time of the boot. In a container, the uptime would belong to the machine around it. */
@@ -59,7 +56,6 @@ const RESTARTING_MS = 60_000
 type Properties = ReadonlyMap<string, string>
 
 export class OwnNodeWatch {
-  readonly #load = new LoadMeter()
   latestChange: string | undefined
   readonly #self: OwnNode
   readonly #sources: HostSources
@@ -170,7 +166,6 @@ export class OwnNodeWatch {
       isShortOfSpace: values('kafka_storage_short_directories').some((value) => value > 0),
       topicsWithoutKey: Math.max(...values('kafka_storage_topics_without_key')),
       bucket: bucketSignsIn(texts),
-      load: this.#load.take(answers.flat()),
     }
     this.#known = { ...this.#known, brokers }
   }

@@ -9,8 +9,7 @@ import { errorLine } from '../../diagnosis/failed-check.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import { findingsOf } from '../../diagnosis/findings.ts'
 import type { Place } from '../../diagnosis/places.ts'
-import { keyOf } from '../history/series.ts'
-import { getVersions, LOAD_SERIES } from '../api/cluster.ts'
+import { getVersions } from '../api/cluster.ts'
 import { fields, handler } from '../http/handler.ts'
 import type { Changing, Context, Failure, Neighbours, Watch } from '../parts.ts'
 import type { Picture } from '../picture/picture.ts'
@@ -146,13 +145,6 @@ export function startWatch(
       return () => void listeners.delete(listener)
     },
     bucket: () => bucket.current,
-    samples: () =>
-      reports.nodesOf(picture.current).flatMap(({ id, report }) => {
-        const load = report?.brokers?.load
-        return load
-          ? LOAD_SERIES.map((what) => [keyOf({ of: 'node', id, what }), load[what] ?? NaN] as const)
-          : []
-      }),
     handlers: [
       ...[connect, mirror].flatMap((one) => one?.handler ?? []),
       ...(connect ? [connect.steering] : []),

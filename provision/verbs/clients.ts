@@ -98,8 +98,12 @@ function rowOf(client: ClientDescription): string[] {
     batchBytes === null ? '' : bytes(batchBytes),
     topicsText(client.writes),
     topicsText(client.reads),
-    lastError === null ? '' : `${lastError.error} (${lastError.api}, ${ageText(lastError.agoMs)} ago)`,
+    lastError === null ? '' : `${lastError.error} (${lastError.api}, ${agoText(lastError.agoMs)})`,
   ].map((cell) => cell || '-')
+}
+
+function agoText(ms: number): string {
+  return `${ms < 60_000 ? `${Math.round(ms / 1000)} s` : ageText(ms)} ago`
 }
 
 function topicsText(topics: readonly string[]): string {

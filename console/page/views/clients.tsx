@@ -92,7 +92,7 @@ export function Clients({ topic }: { topic?: string }) {
               figures('In', ({ bytesInRate }) => bytesInRate, bytesRate),
               figures('Out', ({ bytesOutRate }) => bytesOutRate, bytesRate, OPTIONAL),
               figures('Batch size', ({ batchBytes }) => batchBytes, bytes, OPTIONAL),
-              names('Last error', ({ lastError }) => lastError?.error ?? '–', OPTIONAL),
+              names('Last error', ({ lastError }) => lastError?.error ?? '–', { width: 248, optional: true }),
             ]}
           />
           {topic !== undefined && <p class="hint">The rates of a client cover all its topics.</p>}

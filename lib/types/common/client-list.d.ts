@@ -6,7 +6,7 @@ export interface ClientDescription {
     readonly clientId: string;
     /** The name and version of its library. Empty if it has sent none. */
     readonly software: string;
-    /** It calls itself a broker or one of the nodes' services. */
+    /** It calls itself a broker, provisioning, or one of the nodes' services. */
     readonly isInternal: boolean;
     readonly brokers: readonly number[];
     readonly connections: number;

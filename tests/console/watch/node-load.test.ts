@@ -1,39 +1,25 @@
-import { Metrics } from '../../../common/runtime/metrics.ts'
 import { LoadMeter } from '../../../console/watch/node-load.ts'
 
 /** A broker that has used half a core and taken 100 bytes and one produce of 4 ms in each second. */
-function brokerAfter(seconds: number, url = 'first'): { url: string; text: string } {
-  const metrics = new Metrics()
-  metrics.watch('kafka_runtime_uptime_seconds', () => seconds)
-  metrics.watch('kafka_runtime_cpu_seconds_total', () =>
-    Object.entries({ user: seconds / 4, system: seconds / 4 }),
-  )
-  metrics.watch('kafka_runtime_memory_bytes', () => Object.entries({ resident: 900, heap: 50 }))
-  metrics.watch('kafka_network_received_bytes_total', () => 100 * seconds)
-  for (const api of ['Fetch', 'Produce']) {
-    for (let done = 0; done < seconds; done++) metrics.countRequest(api, 'answered', 4)
-    Object.assign(metrics.phasesMs(api), { local: seconds, remote: (api === 'Produce' ? 3 : 500) * seconds })
-  }
-  return { url, text: metrics.text() }
+function brokerAfter(seconds: number, broker = 1) {
+  const produceMs = { queue: 0, local: seconds, remote: 3 * seconds, throttle: 0, send: 0 }
+  const counters = { cpuMs: 500 * seconds, receivedBytes: 100 * seconds, sentBytes: 0, produces: seconds }
+  return { broker, uptimeMs: 1000 * seconds, load: { ...counters, heapBytes: 50, produceMs } }
 }
 
 test('sums the brokers of a node, and takes the mean of their produce requests', () => {
   const meter = new LoadMeter()
-  expect(meter.take([brokerAfter(10), brokerAfter(20, 'extra')])).toEqual({ heapBytes: 100 })
-  expect(meter.take([brokerAfter(14), brokerAfter(24, 'extra')])).toMatchObject({
-    cpuPercent: 100,
-    receivedRate: 200,
-    localMs: expect.closeTo(1),
-    remoteMs: expect.closeTo(3),
-    queueMs: 0,
-  })
+  expect(meter.take([brokerAfter(10), brokerAfter(20, 1001)])).toEqual({})
+  const next = [brokerAfter(14), brokerAfter(25, 1001)]
+  const load = meter.take(next)
+  expect(load).toMatchObject({ cpuPercent: 100, heapBytes: 100, receivedRate: 200, localMs: 1, remoteMs: 3 })
+  expect(meter.take(next)).toEqual(load)
 })
 
-test('a restart gives a gap, and a release without phases gives no times', () => {
+test('a restart gives a gap, and so does a release without counters', () => {
   const meter = new LoadMeter()
   meter.take([brokerAfter(100)])
-  expect(meter.take([brokerAfter(2)])).toEqual({ heapBytes: 50 })
-  const { url, text } = brokerAfter(4)
-  const load = meter.take([{ url, text: text.replaceAll('phase_seconds', 'other') }])
-  expect(load).toEqual({ heapBytes: 50, cpuPercent: 50, receivedRate: 100, sentRate: 0 })
+  expect(meter.take([brokerAfter(2)])).toEqual({})
+  expect(meter.take([brokerAfter(4)])).toMatchObject({ cpuPercent: 50 })
+  expect(meter.take([{ broker: 1, uptimeMs: 9000 }])).toEqual({})
 })

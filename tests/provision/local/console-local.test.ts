@@ -6,7 +6,7 @@ import path from 'node:path'
 import process from 'node:process'
 
 import { isRunning, type ProcessIdentity } from '../../../common/runtime/process-identity.ts'
-import { live, type Overview } from '../../../console/api/cluster.ts'
+import { getHistory, live, type Overview } from '../../../console/api/cluster.ts'
 import { startAlertReceiver } from '../../support/alert-receiver.ts'
 import { ConsoleClient } from '../../support/test-console.ts'
 import { useLocalCluster } from '../../support/use-local-cluster.ts'
@@ -54,6 +54,26 @@ test(
       [3, true],
     ])
     expect(await apply()).toMatchObject({ console: url, changes: [] })
+  },
+  TIMEOUT_MS,
+)
+
+test(
+  "a node's charts get its CPU, heap and traffic, and the time of the canary's produce",
+  async () => {
+    const page = new ConsoleClient((await apply()).console)
+    const names = ['cpuPercent', 'heapBytes', 'receivedRate', 'localMs', 'remoteMs'] as const
+    const series = names.map((what) => ({ of: 'node', id: 2, what }) as const)
+    const peaks = async (): Promise<number[]> =>
+      (await page.call(getHistory, { series, spanMs: 600_000 })).values.map((line) =>
+        Math.max(...line.map(Number)),
+      )
+    await waitUntil(
+      async () => (await peaks()).every((peak) => peak > 0),
+      'each chart has a value',
+      TIMEOUT_MS,
+    )
+    expect((await peaks())[1]).toBeGreaterThan(10 * 2 ** 20)
   },
   TIMEOUT_MS,
 )
