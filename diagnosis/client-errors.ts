@@ -33,8 +33,7 @@ export const CLIENT_ERRORS: Readonly<Record<string, readonly ClientError[]>> = {
     {
       errors: ['SASL_AUTHENTICATION_FAILED'],
       printed: ['SaslAuthenticationException', 'SASL authentication error'],
-      cause:
-        'the user, password, mechanism or token is wrong. The broker logs which, and does not tell the client.',
+      cause: 'the user, password, mechanism or token is wrong. The broker logs which.',
       fix: 'run doctor, which names the reason',
       page: 'runbooks/security.md#a-client-cannot-authenticate',
     },
@@ -67,7 +66,7 @@ export const CLIENT_ERRORS: Readonly<Record<string, readonly ClientError[]>> = {
   ],
   Producers: [
     {
-      errors: ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE'],
+      errors: ['MESSAGE_TOO_LARGE'],
       printed: ['RecordTooLargeException', 'Message size too large'],
       cause: "the record or its batch exceeds the topic's max.message.bytes, or the producer's own limit.",
       fix: "raise max.message.bytes on the topic, and the producer's max.request.size (librdkafka: message.max.bytes)",

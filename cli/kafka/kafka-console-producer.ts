@@ -155,6 +155,10 @@ export const tool = defineTool({
     })
     const writer = new LineWriter(producer, format, terminal)
     await writer.writeInput(given.has('sync'))
+    if ('gaps' in format && format.gaps > 0 && writer.failures === 0 && given.has('fail-on-error')) {
+      terminal.err('The export is incomplete. All its records were delivered.')
+      return 1
+    }
     if (writer.failures === 0 || !given.has('fail-on-error')) return 0
     terminal.err(
       `${writer.failures} of ${writer.lineNumber} records were not delivered to topic ${format.topic}.`,

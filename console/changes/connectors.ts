@@ -36,7 +36,7 @@ export function connectorHandler(
       if (!isKafkaError(error, 'TOPIC_AUTHORIZATION_FAILED', 'CLUSTER_AUTHORIZATION_FAILED')) throw error
       throw new Refusal(
         'forbidden',
-        `To ${action} a connector, your Kafka user needs Write on the topic ${topic}.`,
+        `To ${action} a connector, your Kafka user needs Write on the topic ${topic}. That permission also lets it create connectors.`,
       )
     } finally {
       await producer.close().catch(() => {})

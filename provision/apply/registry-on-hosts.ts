@@ -16,23 +16,18 @@ import { withHosts } from './with-hosts.ts'
 const ASK_REGISTRY = releaseProgram(HOME, 'root', 'ask-registry', SCHEMAS.settings)
 const TIMEOUT_MS = 90_000
 
-/** The audit log gets `deed`, if the work changes something. Throws ProvisionError. */
+type Call = (call: RegistryCall) => Promise<RegistryAnswer>
+
+/** `work` gets the first registry that answers, and a way to get all of them. The audit log gets `deed`, if the work changes something. Throws ProvisionError. */
 export function withRegistryOnHosts<Result>(
   target: HostsTarget,
   options: HostsOptions,
   deed: string | undefined,
-  work: (call: (call: RegistryCall) => Promise<RegistryAnswer>) => Promise<Result>,
+  work: (call: Call, all: () => Promise<Call[]>) => Promise<Result>,
 ): Promise<Result> {
   const onFirst = async (nodes: readonly Node[]): Promise<Result> => {
     const node = await firstReady(nodes)
-    const run = (): Promise<Result> =>
-      work(async (call) => {
-        const { stdout } = await node.host.run(ASK_REGISTRY, {
-          stdin: JSON.stringify(call),
-          timeoutMs: TIMEOUT_MS,
-        })
-        return JSON.parse(stdout) as RegistryAnswer
-      })
+    const run = (): Promise<Result> => work(callOn(node), () => Array.fromAsync(readyAmong(nodes), callOn))
     if (deed === undefined) return run()
     const made: string[] = []
     const noted = async (): Promise<Result> => {
@@ -52,11 +47,22 @@ export function withRegistryOnHosts<Result>(
   return withHosts(target, options, onFirst, () => true)
 }
 
-async function firstReady(nodes: readonly Node[]): Promise<Node> {
+function callOn({ host }: Node): Call {
+  return async (call) => {
+    const { stdout } = await host.run(ASK_REGISTRY, { stdin: JSON.stringify(call), timeoutMs: TIMEOUT_MS })
+    return JSON.parse(stdout) as RegistryAnswer
+  }
+}
+
+async function* readyAmong(nodes: readonly Node[]): AsyncGenerator<Node> {
   for (const node of nodes) {
     const wishes = wishesOn(schemasInstaller, [{ found: await readOn(node, SCHEMAS) }])
-    if (wishes !== undefined && (await answers(SCHEMAS, node, wishes))) return node
+    if (wishes !== undefined && (await answers(SCHEMAS, node, wishes))) yield node
   }
+}
+
+async function firstReady(nodes: readonly Node[]): Promise<Node> {
+  for await (const node of readyAmong(nodes)) return node
   throw new ProvisionError(
     'no schema registry answers. The nodes have one once apply has found schemas: true in cluster.yaml. See: npm run provision -- status',
   )

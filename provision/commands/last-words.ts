@@ -10,7 +10,7 @@ const JOURNAL_LINES = 100
 const LOOKED_AT_BYTES = 8 * 1024 * 1024
 /** Members of the quorum log these lines several times a second while another member is away. */
 const NOISE =
-  'dropped internal Raft message|prober detected unhealthy status|failed to reach the peer URL|failed to get version|lost TCP streaming connection'
+  '^\\{"level":"debug"|dropped internal Raft message|prober detected unhealthy status|failed to reach the peer URL|failed to get version|lost TCP streaming connection'
 const TLS_MARK = '"part":"tls"'
 const FAILED_HANDSHAKE = '"msg":"TLS handshake failed"'
 const TURNED_AWAY = `${FAILED_HANDSHAKE}|"msg":"login failed"|"reason":"the client speaks TLS`

@@ -4,6 +4,7 @@ import { Argument, Option } from 'commander'
 import { counted } from '../../diagnosis/words.ts'
 import type { Registry } from '../../schemas/registry/import.ts'
 import type { Version } from '../../schemas/registry/records.ts'
+import type { Rewritten } from '../../schemas/registry/rewrite.ts'
 import type { RegistryAnswer, RegistryCall } from '../on-host/registry-call.ts'
 import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
 import { inLine } from '../operator/printable.ts'
@@ -14,6 +15,7 @@ interface Options {
   readonly commandConfig?: string
   readonly to?: string
   readonly dryRun?: true
+  readonly acceptLoss?: true
 }
 
 const SHOWN_LINES = 20
@@ -27,7 +29,7 @@ export const schemas = verb<Options>({
     "list shows each subject with its latest version. import URL copies all schemas and settings of a registry with Confluent's API, and keeps " +
     'their ids and versions. It writes nothing if an id means another schema here, and you can repeat it. ' +
     'discard OFFSET lets the registry continue without a record of _schemas that it cannot read. ' +
-    'rewrite writes all schemas that the registry has in memory to _schemas again, after that topic has lost records. It deletes nothing.',
+    'rewrite makes each registry write what it has in memory and _schemas lacks, after that topic has lost records.',
   arguments: [
     new Argument('<action>', 'what to do').choices(['list', 'import', 'discard', 'rewrite']),
     new Argument('[what]', 'the URL for import, or the offset for discard'),
@@ -37,6 +39,7 @@ export const schemas = verb<Options>({
       '--command-config <file>',
       'authentication and TLS settings for the source, such as basic.auth.user.info',
     ),
+    new Option('--accept-loss', 'with rewrite: take new schemas again, although earlier ones are lost'),
     new Option('--dry-run', 'only say what an import would do'),
     new Option('--to <file>', 'use the registry that these client settings name, such as one in a container'),
     clusterNameOption(),
@@ -52,7 +55,9 @@ async function perform(place: Place, options: Options, [action, what]: readonly 
     )
   if (action === 'list') return withRegistry(place, options, undefined, list)
   if (action === 'rewrite')
-    return withRegistry(place, options, 'write the schemas to _schemas again', rewrite)
+    return withRegistry(place, options, 'write the schemas to _schemas again', async (_, all) =>
+      rewrite(await all(), options.acceptLoss === true),
+    )
   if (action === 'discard') {
     if (!/^\d{1,15}$/.test(what ?? ''))
       throw new UsageError(
@@ -96,10 +101,25 @@ async function list(ours: Registry): Promise<Outcome> {
   }
 }
 
-async function rewrite(ours: Registry): Promise<Outcome> {
-  const { versions } = (await ours.request('POST', '/rewrite', {})) as { versions: number }
-  const text = `The registry wrote its ${counted(versions, 'version')} to _schemas again, and takes new schemas. The ids of lost schemas are not given again.`
-  return { exitCode: EXIT_CODES.done, text, json: { ok: true, versions } }
+/** Each registry may have other records in memory, so all write theirs before any accepts a loss. */
+async function rewrite(registries: readonly Registry[], acceptsLoss: boolean): Promise<Outcome> {
+  const ask = async (ours: Registry, query = '') =>
+    (await ours.request('POST', `/rewrite${query}`, {})) as Rewritten
+  const results: Rewritten[] = []
+  for (const ours of registries) results.push(await ask(ours))
+  const records = results.reduce((sum, result) => sum + result.records, 0)
+  const wrote = `The registries wrote ${counted(records, 'record')} that _schemas lacked.`
+  const isLost = !results.some(({ isWhole }) => isWhole)
+  if (isLost && !acceptsLoss)
+    throw new ProvisionError(
+      `no registry has the first records of _schemas, so they still refuse new schemas. ${wrote} ` +
+        'Restore the topic: docs/runbooks/removed-files.md#schemas-are-lost. To continue without the lost schemas, type: npm run provision -- schemas rewrite --accept-loss',
+    )
+  if (isLost) await ask(registries[0]!, '?acceptLoss=true')
+  const text = isLost
+    ? `${wrote} They take new schemas again. The ids of lost schemas are not given again.`
+    : wrote
+  return { exitCode: EXIT_CODES.done, text, json: { ok: true, records, acceptedLoss: isLost } }
 }
 
 async function importFrom(source: Registry, ours: Registry, isTrial: boolean): Promise<Outcome> {
@@ -160,19 +180,22 @@ async function withRegistry(
   place: Place,
   { to }: Options,
   deed: string | undefined,
-  work: (ours: Registry) => Promise<Outcome>,
+  work: (ours: Registry, all: () => Promise<Registry[]>) => Promise<Outcome>,
 ): Promise<Outcome> {
   const { RegistryAwayError, RegistryError } = await import('../../schemas/serdes/errors.ts')
-  const through = (call: (call: RegistryCall) => Promise<RegistryAnswer>): Promise<Outcome> =>
-    work({
-      async request(method, path, body) {
-        const result = await call({ method, path, body })
-        if ('answer' in result) return result.answer
-        throw new ProvisionError(inLine(result.failure, 2000))
-      },
-    })
+  type Call = (call: RegistryCall) => Promise<RegistryAnswer>
+  const registryAt = (call: Call): Registry => ({
+    async request(method, path, body) {
+      const result = await call({ method, path, body })
+      if ('answer' in result) return result.answer
+      throw new ProvisionError(inLine(result.failure, 2000))
+    },
+  })
+  const through = (call: Call, all = async () => [call]): Promise<Outcome> =>
+    work(registryAt(call), async () => (await all()).map(registryAt))
   try {
-    if (to !== undefined) return await work(await registryIn(to))
+    const named = to === undefined ? undefined : await registryIn(to)
+    if (named !== undefined) return await work(named, async () => [named])
     if (place.kind === 'local')
       return await through(await (await import('../local/registry-local.ts')).localRegistry(place.folder))
     const { target, ...options } = place

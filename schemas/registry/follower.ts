@@ -11,14 +11,14 @@ import { Leader, OWN_HEADER, type Position } from './topic.ts'
 /** After a longer pause, compaction may have removed tombstones that the registry has not seen. */
 const LONGEST_PAUSE_MS = 3_600_000
 
-export const LOST_SCHEMAS = 'docs/runbooks/removed-files.md#schemas-are-lost'
-
 /** The state after the records before `position`. */
 class Copy {
   readonly state: State
   readonly topicId: string | undefined
-  /** The offset from which it was read. */
-  readonly from: number
+  /** It has read every record from this offset on. */
+  from: number
+  /** It also has records from before a range that it could not read. */
+  hasSkipped = false
   position: Position
   /** The log's first offset at the last reading. */
   logStart = 0
@@ -101,6 +101,12 @@ export class Follower {
     return this.#next
   }
 
+  /** What a registry would read that starts now. Undefined if there is no topic. */
+  async readAgain(): Promise<Readonly<Copy> | undefined> {
+    const leader = await this.catchUp()
+    return leader && this.#newCopy(leader)
+  }
+
   forgetLeader(): void {
     this.#leader = undefined
   }
@@ -135,18 +141,23 @@ export class Follower {
   async #readFrom(leader: Leader): Promise<void> {
     const present = this.#copy
     const isSameTopic = present.topicId === leader.topicId
-    const isUsable = isSameTopic && Date.now() - present.readMs < LONGEST_PAUSE_MS
+    // Once another registry has made the topic whole, the topic knows the skipped range better.
+    const isUsable =
+      isSameTopic &&
+      Date.now() - present.readMs < LONGEST_PAUSE_MS &&
+      !(present.hasSkipped && present.isWhole)
     if (isUsable && (await this.#extend(present, leader))) return
-    const copy = new Copy(this.#level, leader.topicId, await leader.start())
-    await this.#readAll(copy, leader)
-    if (copy.isWhole || !isSameTopic || !present.isWhole) return this.#replace(copy)
-    if (present.position.offset < copy.from)
-      throw new KafkaError(
-        'OFFSET_OUT_OF_RANGE',
-        `Offsets ${present.position.offset} to ${copy.from - 1} of ${this.#topic} were deleted before this registry could read them. See ${LOST_SCHEMAS}`,
-      )
+    const copy = await this.#newCopy(leader)
+    if (copy.isWhole || !isSameTopic) return this.#replace(copy)
+    if (present.position.offset < copy.from) Object.assign(present, { from: copy.from, hasSkipped: true })
     present.position = { offset: copy.from, epoch: -1 }
     await this.#readAll(present, leader)
+  }
+
+  async #newCopy(leader: Leader): Promise<Copy> {
+    const copy = new Copy(this.#level, leader.topicId, await leader.start())
+    await this.#readAll(copy, leader)
+    return copy
   }
 
   async #readAll(copy: Copy, leader: Leader): Promise<void> {

@@ -202,7 +202,7 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   },
   'POST /rewrite': async (call) => {
     await altered(call, null)
-    return { versions: await rewrite(call.store) }
+    return rewrite(call.store, flag(call, 'acceptLoss'))
   },
   'DELETE /unreadable/*': async (call, offset) => {
     await altered(call, null)

@@ -87,7 +87,7 @@ export async function startRegistry(options: RegistryOptions): Promise<RunningRe
   const heal = async (): Promise<void> => {
     if (!store.follower.copy.hasLostRecords) return
     try {
-      logger.warn({ topic, versions: await rewrite(store) }, 'the topic had lost records; wrote them again')
+      logger.warn({ topic, ...(await rewrite(store)) }, 'the topic had lost records; wrote them again')
     } catch (error) {
       if (refusal !== String(error)) logger.error({ topic, error }, 'cannot write the lost records again')
       refusal = String(error)

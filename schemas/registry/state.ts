@@ -116,6 +116,9 @@ export class State {
       const entry = entryOf(record)
       if (entry === undefined) return
       this.#apply(entry)
+      // A higher start was copied from another topic.
+      const start = (entry.keytype === 'NOOP' && entry.value?.start) || 0
+      if (start <= offset) this.neededFrom = Math.max(this.neededFrom, start)
       this.#noteSpelling(keyOf(entry), String(record.key), entry.value !== null)
     } catch (error) {
       this.highestId = Math.max(this.highestId, idInUnreadable(record))
@@ -163,7 +166,6 @@ export class State {
         return
       case 'NOOP':
         this.highestId = Math.max(this.highestId, entry.value?.id ?? 0)
-        this.neededFrom = Math.max(this.neededFrom, entry.value?.start ?? 0)
         if (entry.value?.digest !== undefined) this.formerIds.set(entry.value.id, entry.value)
     }
   }

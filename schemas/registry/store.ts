@@ -8,7 +8,7 @@ import type { Cluster } from '../../client/cluster.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import { OTHER_REGISTRIES_GROUP } from '../../common/schemas-topic.ts'
-import { Follower, LOST_SCHEMAS } from './follower.ts'
+import { Follower } from './follower.ts'
 import { highestUsedId, reservationFor } from './ids.ts'
 import { type Entry, type Level, type RawRecord, usedIdEntry } from './records.ts'
 import { Refusal } from './refusal.ts'
@@ -80,10 +80,20 @@ export class Store {
     } catch (error) {
       if (!(error instanceof Refusal && (error.status === 404 || error.status === 403))) throw error
     }
-    await this.#catchUp(MISS_WITHIN_MS).catch((error: Error) => {
-      throw new Refusal('store', `The registry cannot read ${this.#options.topic}. ${reasonOf(error)}`)
-    })
+    await this.#catchUp(MISS_WITHIN_MS).catch(this.#cannotRead)
     return look(this.state)
+  }
+
+  /** Reads the whole topic, and leaves the memory as it is. */
+  readAgain(): ReturnType<Follower['readAgain']> {
+    const { timeoutMs } = this.#options
+    return this.#cluster
+      .retry('Reading', () => this.follower.readAgain(), { timeoutMs })
+      .catch(this.#cannotRead)
+  }
+
+  readonly #cannotRead = (error: Error): never => {
+    throw new Refusal('store', `The registry cannot read ${this.#options.topic}. ${reasonOf(error)}`)
   }
 
   #catchUp(timeoutMs: number): Promise<unknown> {
@@ -159,7 +169,7 @@ export class Store {
       throw new Refusal(
         'store',
         `The registry only reads, because offsets 0 to ${from - 1} of ${this.#options.topic} were deleted, and their schemas are missing. ` +
-          `Restore the topic: ${LOST_SCHEMAS}. To continue without these schemas, type: brokerkit schemas rewrite`,
+          `Restore the topic: docs/runbooks/removed-files.md#schemas-are-lost. To continue without these schemas, type: brokerkit schemas rewrite --accept-loss`,
       )
     await this.#mustBeOnlyWriter(leader, hasForeignRecords)
     const reserved = await leader.guard()

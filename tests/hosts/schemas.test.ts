@@ -62,6 +62,7 @@ await describeWith(hostsWithEtcd, 'schemas: true', (needed) => {
     for (const registry of registries)
       expect(await registry.request('GET', '/schemas/ids/1')).toEqual({ schema: fixed(1) })
     expect(await run('schemas list')).toContain('a: version 1, id 1, AVRO')
+    expect(await run('schemas rewrite')).toContain('wrote 0 records')
 
     await run('secure --allow-plain')
     const plain = new SchemaRegistry({

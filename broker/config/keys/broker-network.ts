@@ -88,9 +88,9 @@ export const NETWORK_KEYS = {
   'logger.level': {
     type: 'string',
     default: null,
-    values: ['error', 'warn', 'info', 'debug', 'trace'],
+    values: ['info', 'debug', 'trace'],
     dynamic: 'cluster',
-    doc: "Level of the broker's own log. debug adds details and each refused request, and trace adds every request. Without this setting, the variable LOG_LEVEL applies, or else info.",
+    doc: "Level of the broker's own log. debug adds details and each refused request, and trace adds every request. Without this setting, the variable LOG_LEVEL applies, or else info. There is no lower level, because doctor reads the log.",
   },
   'metrics.listener': {
     type: 'string',

@@ -13,6 +13,8 @@ export class JsonFormat {
   encoders: Encoders = {}
   /** An escape takes six bytes for one. */
   readonly maxGrowth = 6
+  /** The lines in which the export says that it lacks records. */
+  gaps = 0
   readonly #keepsPartitions: boolean
   readonly #onSkipped: (reason: string) => void
 
@@ -33,6 +35,7 @@ export class JsonFormat {
       const isUncommitted = transaction === 'aborted' || transaction === 'undecided'
       const reason = isUncommitted ? `its transaction is ${transaction}` : error
       if (typeof reason === 'string') {
+        if (!isUncommitted) this.gaps += 1
         this.#onSkipped(`Line ${lineNumber} is left out: ${reason}`)
         return undefined
       }

@@ -114,9 +114,9 @@ describe('kafka-console-producer', () => {
       { ...hit, transaction: 'committed' },
     ] as RawHit[]
     const stdin = Buffer.from(hits.flatMap((one) => [...LINES.jsonl.of(one)]).join(''))
-    const { code, stderr } = await produce('--topic from-page --input json', { stdin })
+    const { code, stderr } = await produce('--topic from-page --input json --fail-on-error', { stdin })
     expect([code, stderr.match(/Line \d is left out/g)]).toEqual([
-      0,
+      1,
       ['Line 1 is left out', 'Line 2 is left out'],
     ])
     expect(await readBack(cluster, 'from-page')).toMatchObject([

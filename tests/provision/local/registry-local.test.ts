@@ -73,7 +73,11 @@ test("after the schemas' files were removed, doctor's command lets the registry 
     return findings.find(({ kind }) => kind === 'schemas-unreadable')
   }
   await waitUntil(async () => (await named()) !== undefined, 'doctor names the loss', 120_000)
-  expect(await obey(commandsIn((await named())!)[0]!, path.dirname(folder))).toContain('takes new schemas')
+  expect(await attempt('schemas rewrite')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('--accept-loss'),
+  })
+  expect(await obey(commandsIn((await named())!)[0]!, path.dirname(folder))).toContain('take new schemas')
   expect(await named()).toBeUndefined()
   const settings = readClientProperties(path.join(folder, 'shop.properties'))
   const registry = new SchemaRegistry((await registryOptionsOf(settings))!)

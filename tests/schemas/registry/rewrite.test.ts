@@ -7,6 +7,9 @@ import { jest } from '@jest/globals'
 import { alterConfigs } from '../../../client/admin/configs.ts'
 import { createTopics, deleteTopics } from '../../../client/admin/topic-changes.ts'
 import { Cluster } from '../../../client/api.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
+import { rewrite } from '../../../schemas/registry/rewrite.ts'
+import { Store } from '../../../schemas/registry/store.ts'
 import { InProcessCluster } from '../../support/in-process-cluster.ts'
 import { fixed, startTestRegistry, type TestRegistry } from '../../support/registry.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
@@ -34,7 +37,10 @@ async function stop(registry: TestRegistry): Promise<void> {
 const large = (size: number) => ({ type: 'fixed', name: 'F', size, doc: 'x'.repeat(400_000) })
 
 /** Registers s1 to s5 with the ids 1 to 5, in three segments. */
-async function filled(topic: string): Promise<TestRegistry> {
+async function filled(
+  topic: string,
+  after?: (registry: TestRegistry, size: number) => Promise<void>,
+): Promise<TestRegistry> {
   const configs = {
     'cleanup.policy': 'compact',
     'segment.bytes': '1048576',
@@ -44,7 +50,10 @@ async function filled(topic: string): Promise<TestRegistry> {
   const registry = await registryOn(topic)
   await registry.ask('PUT /config/s1', { compatibility: 'FULL' })
   await registry.ask('PUT /mode/frozen', { mode: 'READONLY' })
-  for (const size of [1, 2, 3, 4, 5]) await registry.register(`s${size}`, large(size))
+  for (const size of [1, 2, 3, 4, 5]) {
+    await registry.register(`s${size}`, large(size))
+    await after?.(registry, size)
+  }
   return registry
 }
 
@@ -94,12 +103,42 @@ test.each([
   expect(await restarted.register('s6', fixed(6))).toBeGreaterThan(5)
 })
 
-test('`schemas rewrite` fills a gap that no registry can notice', async () => {
-  const registry = await filled('gap')
+test('`schemas rewrite` fills a gap, also with deletions, and a restarted registry undoes nothing', async () => {
+  const registry = await filled('gap', async (one, size) => {
+    if (size !== 3) return
+    await one.ask('PUT /config/s1', { compatibility: 'NONE' })
+    for (const query of ['', '?permanent=true']) await one.ask(`DELETE /subjects/s2${query}`)
+  })
   const before = await contentAt(registry)
   await removeSegments('gap', 1)
-  expect((await registry.ask('POST /rewrite', {})).body).toEqual({ versions: 5 })
-  expect(await contentAt(await registryOn('gap'))).toEqual(before)
+  const restarted = await registryOn('gap')
+  await waitUntil(async () => (await subjectsAt(restarted)) === 's1,s2,s5', 'it has read what is left')
+  expect((await restarted.ask('POST /rewrite', {})).body).toEqual({ records: 0, isWhole: true })
+  expect((await registry.ask('POST /rewrite', {})).body).toEqual({ records: 5, isWhole: true })
+  for (const one of [restarted, await registryOn('gap')]) expect(await contentAt(one)).toEqual(before)
+})
+
+test('a registry that has missed some of the lost records keeps and writes the others', async () => {
+  const writer = await filled('behind')
+  const store = new Store(admin, { topic: 'behind', timeoutMs: 60_000 }, silentLogger)
+  await store.follower.catchUp()
+  await writer.register('missed', fixed(9))
+  await stop(writer)
+  await removeSegments('behind', 0, 1, 2)
+  await waitUntil(
+    () =>
+      store.follower.catchUp().then(
+        () => !store.follower.copy.isWhole,
+        () => false,
+      ),
+    'it has skipped',
+  )
+  expect(await rewrite(store)).toEqual({ records: 7, isWhole: false })
+  const restarted = await registryOn('behind')
+  expect([await subjectsAt(restarted), (await healthAt(restarted)).status]).toEqual([
+    's1,s2,s3,s4,s5',
+    'only reads',
+  ])
 })
 
 test.each([
@@ -111,9 +150,12 @@ test.each([
   const [first, second] = [await registryOn(topic), await registryOn(topic)]
   expect(await subjectsAt(first)).toBe(left)
   expect(await healthAt(first)).toMatchObject({ status: 'only reads', unreadable: [{ isDeleted: true }] })
-  await expect(first.register('s1', fixed(1))).rejects.toThrow(/offsets 0 to \d+ of .* schemas rewrite$/)
+  await expect(first.register('s1', fixed(1))).rejects.toThrow(
+    /offsets 0 to \d+ of .* schemas rewrite --accept-loss$/,
+  )
 
-  await first.ask('POST /rewrite', {})
+  expect((await first.ask('POST /rewrite', {})).body).toEqual({ records: 0, isWhole: false })
+  await first.ask('POST /rewrite?acceptLoss=true', {})
   expect(await second.register('s1', fixed(1))).toBeGreaterThan(5)
   expect(await healthAt(await registryOn(topic))).toMatchObject({ status: 'ready', unreadable: [] })
 })
