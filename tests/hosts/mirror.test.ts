@@ -17,7 +17,7 @@ const PATIENCE_MS = 240_000
 const newPath = tempFolder()
 
 await describeWith(hostsWithEtcd, 'the verb mirror', (needed) => {
-  const used = useHosts(needed, { bare: true, secure: true })
+  const used = useHosts(needed, { bare: true, stock: true, secure: true })
   let source: MirrorSource
   let operator: Operator
   let admin: Login

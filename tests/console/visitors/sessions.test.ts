@@ -64,7 +64,7 @@ test('an account logs in read-only, and may change things for 15 minutes after i
   await expect(web.call(change, {})).rejects.toMatchObject({ code: 'login' })
   expect(await web.logIn('ann', PASSWORD.normalize('NFD'))).toMatchObject({
     visitor: { name: 'ann', role: 'operator' },
-    rights: ['view', 'messages', 'export', 'produce', 'offsets', 'topics', 'alerts'],
+    rights: ['view', 'messages', 'export', 'produce', 'offsets', 'topics', 'connectors', 'alerts'],
     changesUntilMs: null,
   })
   await expect(web.call(change, {})).rejects.toMatchObject({ code: 'locked' })
@@ -205,7 +205,14 @@ test.each([
     { role: 'administrator', settings: { web: { allowChanges: false } } },
   ],
 ] as const)('every changing call of every part is refused to %s, and logged', async (_, code, options) => {
-  const web = await start(options)
+  const connect = {
+    statusTopic: 'workers-status',
+    healthUrl: `http://127.0.0.1:${await freePorts(1)}/health`,
+  }
+  const web = await start({
+    ...options,
+    settings: { connect, ...('settings' in options && options.settings) },
+  })
   const changing = web.running.handlers.map((one) => one.call).filter(({ right }) => RIGHTS[right].changes)
   const rights = Object.entries(RIGHTS).flatMap(([right, { changes }]) => (changes ? [right] : []))
   expect(new Set(changing.map(({ right }) => right))).toEqual(new Set(rights))
