@@ -112,7 +112,7 @@ describe('kafka-console-producer', () => {
       { ...hit, transaction: 'aborted' },
       { error: 'Offsets 1 to 2 are missing.' },
       { ...hit, transaction: 'committed' },
-    ] as RawHit[]
+    ] as unknown as RawHit[]
     const stdin = Buffer.from(hits.flatMap((one) => [...LINES.jsonl.of(one)]).join(''))
     const { code, stderr } = await produce('--topic from-page --input json --fail-on-error', { stdin })
     expect([code, stderr.match(/Line \d is left out/g)]).toEqual([

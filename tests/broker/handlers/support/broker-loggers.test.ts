@@ -35,7 +35,10 @@ test('root=TRACE logs each request and refusal, also of open connections, and no
 })
 
 test('logger.level changes it for all brokers, and its removal returns to the first level', async () => {
-  await configs('--alter --entity-type brokers --entity-default --add-config logger.level=debug')
+  const { code } = await configs(
+    '--alter --entity-type brokers --entity-default --add-config logger.level=debug',
+  )
+  expect(code).toBe(0)
   await waitUntil(async () => (await level()) === 'DEBUG', 'the setting applies')
   await configs('--alter --entity-type brokers --entity-default --delete-config logger.level')
   await waitUntil(async () => (await level()) === 'INFO', 'the first level applies')
