@@ -7,7 +7,7 @@ import type { ResourceChange } from './config-resources.ts'
 
 const ROOT = 'root'
 const LOGGER_SOURCE = 6
-/** By Kafka's names. */
+/** The keys are Kafka's names for the levels. */
 const LEVELS: ReadonlyMap<string, LogLevel> = new Map([
   ['FATAL', 'fatal'],
   ['ERROR', 'error'],
