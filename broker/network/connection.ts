@@ -59,7 +59,9 @@ const PIECE_BYTES = 512 * 1024
 /** Only a write of Node can wait until a full socket has room again. So this much is copied, even without TLS. */
 const WAITING_PIECE_BYTES = 16 * 1024
 
-/** Limit on the requests of one connection that are in process together. */
+/** This many requests of a connection may be in process together. An idempotent producer has no more in flight. */
+const OVERLAPPING_REQUESTS = 5
+/** More requests may be, up to this size in all. */
 const MAX_OVERLAPPING_BYTES = 256 * 1024
 
 /** Time for a connection that is closing to finish its requests, and for the client to close its side. */
@@ -259,7 +261,11 @@ export class Connection {
 
   /** Whether one more request that may overlap can join the requests in process. */
   #hasRoomFor(frame: Buffer): boolean {
-    return this.#inProcess[0]!.overlaps && this.#bytesInProcess + frame.length <= MAX_OVERLAPPING_BYTES
+    if (!this.#inProcess[0]!.overlaps) return false
+    return (
+      this.#inProcess.length < OVERLAPPING_REQUESTS ||
+      this.#bytesInProcess + frame.length <= MAX_OVERLAPPING_BYTES
+    )
   }
 
   /** Sends the responses of all requests in process, also of requests that arrive meanwhile. Never rejects. */

@@ -25,8 +25,13 @@ let collect: Collect | undefined
  * into it will soon be garbage.
  */
 export function countGarbage(bytes: number): void {
+  const wasDue = sinceLastBytes >= COLLECTED_EVERY_BYTES
   sinceLastBytes += bytes
-  if (sinceLastBytes < COLLECTED_EVERY_BYTES) return
+  // The logs write at the end of this turn. Requests that outlive two collections stay until the whole heap is marked.
+  if (!wasDue && sinceLastBytes >= COLLECTED_EVERY_BYTES) setImmediate(setImmediate, collectYoung)
+}
+
+function collectYoung(): void {
   sinceLastBytes = 0
   collect ??= exposedCollector()
   collect({ type: 'minor' })

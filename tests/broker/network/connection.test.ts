@@ -187,6 +187,22 @@ describe('a connection', () => {
     await waitUntil(() => scene.received() === '<p1><p2><m><p3>', 'all answers arrive')
   })
 
+  test.each([
+    { sizeBytes: 100_000, together: 5 },
+    { sizeBytes: 30_000, together: 8 },
+  ])('serves $together requests of $sizeBytes bytes together', async ({ sizeBytes, together }) => {
+    const finish: (() => void)[] = []
+    const scene = connect(() => new Promise((resolve) => finish.push(() => resolve([Buffer.from('.')]))), {
+      overlaps: () => true,
+      maxFrameBytes: sizeBytes,
+    })
+    scene.sendTogether(Array.from({ length: together + 1 }, () => 'p'.repeat(sizeBytes)))
+    await waitUntil(() => finish.length > 0, 'requests are in process')
+    expect(finish).toHaveLength(together)
+    finish[0]!()
+    await waitUntil(() => finish.length > together, 'the last one follows')
+  })
+
   test('closes if one of several overlapping requests fails, after it has answered those before', async () => {
     const finish = new Map<string, () => void>()
     const scene = connect(

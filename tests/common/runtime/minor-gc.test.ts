@@ -4,10 +4,13 @@ import {
   type PerformanceEntry,
   PerformanceObserver,
 } from 'node:perf_hooks'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { countGarbage } from '../../../common/runtime/minor-gc.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
 const MEBIBYTE = 1024 * 1024
+
+const twoTurns = (): Promise<void> => nextTurn().then(nextTurn)
 
 /** Counts the collections of the young generation that the program requests from now on. */
 function watchCollections(): { readonly count: number; close(): void } {
@@ -30,13 +33,21 @@ function watchCollections(): { readonly count: number; close(): void } {
 
 test('collects the young generation once per 2 MiB of garbage', async () => {
   const collections = watchCollections()
-  for (let mebibytes = 0; mebibytes < 6; mebibytes += 1) countGarbage(MEBIBYTE)
+  for (let mebibytes = 0; mebibytes < 6; mebibytes += 1) {
+    countGarbage(MEBIBYTE)
+    await twoTurns()
+  }
   await waitUntil(() => collections.count >= 3, 'three collections are seen')
   expect(collections.count).toBe(3)
   collections.close()
 })
 
-test('leaves no global function gc behind', () => {
-  countGarbage(2 * MEBIBYTE)
+test('collects once for all requests of a turn, and leaves no global function gc behind', async () => {
+  const collections = watchCollections()
+  for (let request = 0; request < 10; request += 1) countGarbage(MEBIBYTE)
+  await twoTurns()
+  await waitUntil(() => collections.count > 0, 'a collection is seen')
+  expect(collections.count).toBe(1)
+  collections.close()
   expect(globalThis.gc).toBeUndefined()
 })
