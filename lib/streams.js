@@ -4858,7 +4858,7 @@ function timeCheckOf(input, usesTime, maxAheadMs, nowMs) {
 // streams/tasks/restore.ts
 function restore(store, record, timestamp = record.timestamp) {
   try {
-    if (record.key !== null) store.restore(pack(record.key), record.value && pack(record.value), timestamp);
+    if (record.key !== null) store.restore(record.key, record.value, timestamp);
   } catch (cause) {
     const { what, plan } = store.table;
     throw new StreamsError(
@@ -6026,10 +6026,9 @@ var Table = class {
   }
   get(key) {
     try {
-      const row = this.#statement("SELECT value, timestamp, checksum FROM $rows WHERE key = ?").get(
-        blobOf(key)
-      );
-      return row && this.#checked(key, row);
+      const blob = blobOf(key);
+      const row = this.#statement("SELECT value, timestamp, checksum FROM $rows WHERE key = ?").get(blob);
+      return row && this.#checked(blob, row, key);
     } catch (error) {
       throw this.#health.failure ??= stateError(this.what, this.#path, error);
     }
@@ -6051,25 +6050,32 @@ var Table = class {
     const [row] = this.#select("time IS NOT NULL ORDER BY time DESC LIMIT 1");
     return row === void 0 ? -1 : this.plan.timeOf(row);
   }
-  /** Takes each key at most once. A statement costs more than a row, so one statement writes many rows. */
+  /** Takes each key at most once. */
   write(changes) {
+    this.writeBytes(asBytes(changes));
+  }
+  /** Takes each key at most once. A statement costs more than a row, so one statement writes many rows. */
+  writeBytes(changes) {
     let values = [];
-    for (const change of changes) {
-      const row = change;
-      if (change.value === null) this.#run("DELETE FROM $rows WHERE key = ?", blobOf(row.key));
+    for (const { key, value, timestamp } of changes) {
+      if (value === null) this.#run("DELETE FROM $rows WHERE key = ?", key);
       else
         values.push(
-          blobOf(row.key),
-          blobOf(row.value),
-          row.timestamp,
-          checksumOf(row),
-          this.plan.timeOf?.(row) ?? null
+          key,
+          value,
+          timestamp,
+          checksumOf(key, value, timestamp),
+          this.timeOf(key, value, timestamp)
         );
       if (values.length < COLUMNS * MANY_ROWS) continue;
       this.#run(WRITE_MANY, ...values);
       values = [];
     }
     while (values.length > 0) this.#run(WRITE_ONE, ...values.splice(0, COLUMNS));
+  }
+  /** Throws for a row of another shape. */
+  timeOf(key, value, timestamp) {
+    return this.plan.timeOf?.({ key: pack(key), value: pack(value), timestamp }) ?? null;
   }
   deleteBefore(timeMs) {
     this.#run("DELETE FROM $rows WHERE time < ?", timeMs);
@@ -6092,15 +6098,17 @@ var Table = class {
       const rows = this.#statement(`SELECT key, value, timestamp, checksum FROM $rows WHERE ${where}`).all(
         ...values
       );
-      return rows.map((row) => this.#checked(packedOf(row.key), row));
+      return rows.map((row) => this.#checked(bytesOf2(row.key), row));
     } catch (error) {
       throw this.#health.failure ??= stateError(this.what, this.#path, error);
     }
   }
   /** SQLite notices damage to its tree, but not to the bytes of a row. */
-  #checked(key, { value, timestamp, checksum }) {
-    const row = { key, value: packedOf(value), timestamp };
-    if (checksum === checksumOf(row)) return row;
+  #checked(key, row, packedKey = pack(key)) {
+    const { timestamp, checksum } = row;
+    const value = bytesOf2(row.value);
+    if (checksum === checksumOf(key, value, timestamp))
+      return { key: packedKey, value: pack(value), timestamp };
     throw new DamagedStateError(this.what, this.#path, "A row has a wrong checksum.");
   }
   #run(sql, ...values) {
@@ -6127,13 +6135,17 @@ var EMPTY = new Uint8Array(new ArrayBuffer(1), 0, 0);
 function blobOf(packed) {
   return packed === "" ? EMPTY : unpack(packed);
 }
-function packedOf(blob) {
-  return ArrayBuffer.isView(blob) ? pack(blob) : "";
+function* asBytes(changes) {
+  for (const { key, value, timestamp } of changes)
+    yield { key: blobOf(key), value: value === null ? null : blobOf(value), timestamp };
 }
-function checksumOf({ key, value, timestamp }) {
+function bytesOf2(blob) {
+  return ArrayBuffer.isView(blob) ? blob : EMPTY;
+}
+function checksumOf(key, value, timestamp) {
   let sum2 = 2166136261 ^ timestamp ^ timestamp / 2 ** 32;
-  for (let at = 0; at < key.length; at++) sum2 = Math.imul(sum2 ^ key.charCodeAt(at), 16777619);
-  for (let at = 0; at < value.length; at++) sum2 = Math.imul(sum2 ^ value.charCodeAt(at), 16777619);
+  for (let at = 0; at < key.length; at++) sum2 = Math.imul(sum2 ^ key[at], 16777619);
+  for (let at = 0; at < value.length; at++) sum2 = Math.imul(sum2 ^ value[at], 16777619);
   return sum2;
 }
 
@@ -6234,7 +6246,7 @@ function assignorOf(topology, settings, presence, onOutcome) {
     name: "brokerkit-streams",
     isCooperative: true,
     // The coordinator starts no rebalance for a member whose data are the same as before.
-    userData: () => bytesOf2({ ...presence(), layout, join: joins += 1 }),
+    userData: () => bytesOf3({ ...presence(), layout, join: joins += 1 }),
     assign: (members, counts) => sharesOf(members, counts, settings),
     onShare: ({ userData }) => onOutcome(userData?.length ? JSON.parse(userData.toString()) : { peers: [] })
   };
@@ -6260,7 +6272,7 @@ function sharesOf(subscribers, counts, rules) {
     rules
   );
   const byTask = groupBy(partitionsOf([...planOf.keys()]), taskOf);
-  const userData = bytesOf2({
+  const userData = bytesOf3({
     peers: members.map(({ processId, address }, index) => ({ processId, address, ...duties[index] }))
   });
   return new Map(
@@ -6268,7 +6280,7 @@ function sharesOf(subscribers, counts, rules) {
       const partitions = duties[members.indexOf(one)]?.active.flatMap((task) => byTask.get(task));
       return [
         one.memberId,
-        partitions ? { partitions, userData } : { partitions: [], userData: bytesOf2({ refusal: difference(one.layout, layout) }) }
+        partitions ? { partitions, userData } : { partitions: [], userData: bytesOf3({ refusal: difference(one.layout, layout) }) }
       ];
     })
   );
@@ -6286,7 +6298,7 @@ function difference(own, others) {
   const parts = only("this process has", own, others) + only("they have", others, own);
   return parts === "" ? "Other processes run this application with the same topics and stores, but order its records differently. They have another release of brokerkit, other steps, or only one side has max.task.idle.ms=-1. Let them reach a lag of 0, stop them all, and start this process again. The state stays." : `Other processes run this application with another topology.${parts} Stop them first, or choose another application.id.`;
 }
-function bytesOf2(content) {
+function bytesOf3(content) {
   return import_node_buffer7.Buffer.from(JSON.stringify(content));
 }
 
@@ -6384,6 +6396,113 @@ init_node_20();
 
 // streams/state/row-store.ts
 init_node_20();
+
+// streams/state/restore-buffer.ts
+init_node_20();
+var [KEY_SIZE_AT, VALUE_SIZE_AT, KEY_AT] = [8, 12, 16];
+var BLOCK_BYTES = 2 ** 14;
+var INDEX_BYTES = 24;
+var SEED2 = Math.floor(Math.random() * 2 ** 30);
+var RestoreBuffer = class {
+  sizeBytes = 0;
+  #blocks = [];
+  /** For each row, the index of its block times BLOCK_BYTES, plus its position there. */
+  #addresses = [];
+  /** A hash table of the rows' numbers, which begin at 1. At least half of it is free. */
+  #slots = new Uint32Array(16);
+  #usedBytes = BLOCK_BYTES;
+  add(key, value, timestamp) {
+    const valueSize = value?.length ?? -1;
+    const slot = this.#slotOf(key, 0, key.length);
+    const row = (this.#slots[slot] ||= this.#addresses.length + 1) - 1;
+    const isNew = row === this.#addresses.length;
+    if (isNew || this.#valueSizeAt(this.#addresses[row]) < valueSize)
+      this.#addresses[row] = this.#place(key, valueSize);
+    const address = this.#addresses[row];
+    const { bytes: bytes2, fields } = this.#blockOf(address);
+    const at = address % BLOCK_BYTES;
+    fields.setFloat64(at, timestamp, true);
+    fields.setInt32(at + VALUE_SIZE_AT, valueSize, true);
+    if (value !== null) bytes2.set(value, at + KEY_AT + key.length);
+    if (isNew) this.sizeBytes += INDEX_BYTES;
+    if (this.#addresses.length * 2 > this.#slots.length) this.#doubleSlots();
+  }
+  /** In the order of their keys. */
+  *rows() {
+    const sorted = this.#addresses.slice().sort((first, second) => {
+      const from = second % BLOCK_BYTES + KEY_AT;
+      return this.#compare(first, this.#blockOf(second).bytes, from, this.#keySizeAt(second));
+    });
+    for (const address of sorted) {
+      const { memory, fields } = this.#blockOf(address);
+      const at = address % BLOCK_BYTES;
+      const keySize = this.#keySizeAt(address);
+      const valueSize = this.#valueSizeAt(address);
+      yield {
+        key: new Uint8Array(memory, at + KEY_AT, keySize),
+        value: valueSize < 0 ? null : new Uint8Array(memory, at + KEY_AT + keySize, valueSize),
+        timestamp: fields.getFloat64(at, true)
+      };
+    }
+  }
+  /** Begins a row with its key, and returns its address. */
+  #place(key, valueSize) {
+    const rowBytes = KEY_AT + key.length + Math.max(valueSize, 0);
+    if (this.#usedBytes + rowBytes > BLOCK_BYTES) {
+      const memory = new ArrayBuffer(Math.max(rowBytes, BLOCK_BYTES));
+      this.#blocks.push({ memory, bytes: new Uint8Array(memory), fields: new DataView(memory) });
+      this.#usedBytes = 0;
+      this.sizeBytes += memory.byteLength;
+    }
+    const { bytes: bytes2, fields } = this.#blocks.at(-1);
+    const at = this.#usedBytes;
+    fields.setUint32(at + KEY_SIZE_AT, key.length, true);
+    bytes2.set(key, at + KEY_AT);
+    this.#usedBytes += rowBytes;
+    return (this.#blocks.length - 1) * BLOCK_BYTES + at;
+  }
+  /** The slot that has this key, or the free one that is for it. */
+  #slotOf(bytes2, from, size) {
+    let hash = SEED2;
+    for (let at = from; at < from + size; at++)
+      hash = Math.imul(hash ^ hash >>> 15 ^ bytes2[at], 2654435761);
+    const mask = this.#slots.length - 1;
+    for (let slot = hash >>> Math.clz32(mask); ; slot = slot + 1 & mask) {
+      const row = this.#slots[slot] - 1;
+      if (row < 0 || this.#compare(this.#addresses[row], bytes2, from, size) === 0) return slot;
+    }
+  }
+  #doubleSlots() {
+    this.#slots = new Uint32Array(this.#slots.length * 2);
+    let row = 0;
+    for (const address of this.#addresses) {
+      const from = address % BLOCK_BYTES + KEY_AT;
+      this.#slots[this.#slotOf(this.#blockOf(address).bytes, from, this.#keySizeAt(address))] = ++row;
+    }
+  }
+  /** Compares the key of a row with another key. */
+  #compare(address, other, from, size) {
+    const { bytes: bytes2 } = this.#blockOf(address);
+    const keyAt = address % BLOCK_BYTES + KEY_AT;
+    const keySize = this.#keySizeAt(address);
+    for (let at = 0, end = Math.min(keySize, size); at < end; at++) {
+      const difference2 = bytes2[keyAt + at] - other[from + at];
+      if (difference2 !== 0) return difference2;
+    }
+    return keySize - size;
+  }
+  #blockOf(address) {
+    return this.#blocks[address / BLOCK_BYTES | 0];
+  }
+  #keySizeAt(address) {
+    return this.#blockOf(address).fields.getUint32(address % BLOCK_BYTES + KEY_SIZE_AT, true);
+  }
+  #valueSizeAt(address) {
+    return this.#blockOf(address).fields.getInt32(address % BLOCK_BYTES + VALUE_SIZE_AT, true);
+  }
+};
+
+// streams/state/row-store.ts
 var Entry = class {
   key;
   value;
@@ -6409,6 +6528,8 @@ var RowStore = class {
   #entries = /* @__PURE__ */ new Map();
   #unflushed = [];
   #unsaved = [];
+  /** Records of the changelog for keys that are not in the cache. They are saved before a key enters it. */
+  #restored;
   /** Most updates follow a read of their key. */
   #lastRead;
   #updates = 0;
@@ -6439,6 +6560,7 @@ var RowStore = class {
   }
   get(key) {
     const entry = this.#lastRead = this.#entries.get(key);
+    if (entry === void 0) this.#saveRestored();
     const row = entry === void 0 ? this.table.get(key) : rowOf(entry);
     if (entry === void 0 && !this.#memory.isFull) this.#add(key, row);
     return row !== void 0 && this.#isAlive(row) ? row : void 0;
@@ -6461,6 +6583,7 @@ var RowStore = class {
     owner.admit(this, key.length + (value?.length ?? 0));
     const isHeld = this.#listener !== void 0;
     const known = this.#lastRead?.key === key ? this.#lastRead : this.#entries.get(key);
+    if (known === void 0) this.#saveRestored();
     const entry = known ?? this.#add(key, isHeld ? this.table.get(key) : void 0);
     if (isHeld) this.#hold(entry, cause?.timestamp ?? timestamp, cause?.headers ?? NO_HEADERS, owner.place());
     if (entry.sequence === 0) this.#unflushed.push(entry);
@@ -6472,8 +6595,14 @@ var RowStore = class {
   }
   /** Takes a record of the changelog. Only the task expires rows, because the changelog's time may be ahead of its clock. */
   restore(key, value, timestamp) {
-    if (value !== null) this.table.plan.timeOf?.({ key, value, timestamp });
-    this.#change(this.#entries.get(key) ?? this.#add(key), value, timestamp);
+    if (value !== null) this.table.timeOf(key, value, timestamp);
+    const entry = this.#entries.size === 0 ? void 0 : this.#entries.get(pack(key));
+    if (entry !== void 0) return this.#change(entry, value && pack(value), timestamp);
+    const restored = this.#restored ??= new RestoreBuffer();
+    const { sizeBytes } = restored;
+    restored.add(key, value, timestamp);
+    this.#memory.usedBytes += restored.sizeBytes - sizeBytes;
+    this.#updates += 1;
   }
   expire(beforeMs) {
     if (beforeMs > this.#expiredBeforeMs) this.#expiredBeforeMs = beforeMs;
@@ -6517,12 +6646,13 @@ var RowStore = class {
   /** Forgets the cache with all its updates. */
   drop() {
     this.#keepOnly([]);
+    this.#dropRestored();
     this.#unflushed = [];
     this.#unsaved = [];
     this.#expiredBeforeMs = -Infinity;
   }
   #keepOnly(kept) {
-    for (const entry of this.#entries.values()) this.#memory.usedBytes -= bytesOf3(entry);
+    for (const entry of this.#entries.values()) this.#memory.usedBytes -= bytesOf4(entry);
     this.#entries.clear();
     this.#lastRead = void 0;
     for (const entry of kept) this.#keep(entry);
@@ -6532,7 +6662,7 @@ var RowStore = class {
   }
   #keep(entry) {
     this.#entries.set(entry.key, entry);
-    this.#memory.usedBytes += bytesOf3(entry);
+    this.#memory.usedBytes += bytesOf4(entry);
     return entry;
   }
   #change(entry, value, timestamp) {
@@ -6562,10 +6692,20 @@ var RowStore = class {
   }
   /** In the order of the keys, SQLite visits each page once. */
   #saveChanges() {
+    this.#saveRestored();
     if (this.#unsaved.length === 0) return;
     this.table.write(this.#unsaved.sort((a, b) => a.key < b.key ? -1 : 1));
     for (const entry of this.#unsaved) entry.isUnsaved = false;
     this.#unsaved = [];
+  }
+  #saveRestored() {
+    if (this.#restored === void 0) return;
+    this.table.writeBytes(this.#restored.rows());
+    this.#dropRestored();
+  }
+  #dropRestored() {
+    this.#memory.usedBytes -= this.#restored?.sizeBytes ?? 0;
+    this.#restored = void 0;
   }
   /** A row that has changed since its page was read comes as it is now. */
   *#scan(pageAfter) {
@@ -6588,7 +6728,7 @@ var RowStore = class {
 function rowOf({ key, value, timestamp }) {
   return value === null ? void 0 : { key, value, timestamp };
 }
-function bytesOf3({ key, value, held }) {
+function bytesOf4({ key, value, held }) {
   return ENTRY_BYTES + key.length + (value?.length ?? 0) + (held === void 0 ? 0 : bytesOfHeld(held));
 }
 function bytesOfHeld({ former, headers }) {
@@ -9803,7 +9943,7 @@ var TestDriver = class _TestDriver {
       ),
       nowMs: () => this.#nowMs,
       partitionCount: () => 1,
-      write: (record) => this.#uncommitted.push({ ...record, key: bytesOf4(record.key), value: bytesOf4(record.value) }),
+      write: (record) => this.#uncommitted.push({ ...record, key: bytesOf5(record.key), value: bytesOf5(record.value) }),
       wake: () => this.#wake()
     };
     this.#run(() => this.#startTasks());
@@ -9974,10 +10114,10 @@ var TestDriver = class _TestDriver {
       topic,
       partition: 0,
       offset: log.length,
-      key: bytesOf4(key),
-      value: bytesOf4(value),
+      key: bytesOf5(key),
+      value: bytesOf5(value),
       timestamp,
-      headers: list.map((header) => ({ key: header.key, value: bytesOf4(header.value) }))
+      headers: list.map((header) => ({ key: header.key, value: bytesOf5(header.value) }))
     });
     log.push(record);
     for (const { inputs } of this.#tasks) inputs.find((input) => input.topic === topic)?.add(record);
@@ -9996,7 +10136,7 @@ var TestDriver = class _TestDriver {
       );
   }
 };
-function bytesOf4(bytes2) {
+function bytesOf5(bytes2) {
   return bytes2 === null || bytes2 === void 0 ? null : import_node_buffer11.Buffer.from(bytes2);
 }
 // Annotate the CommonJS export names for ESM import in node:

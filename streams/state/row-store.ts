@@ -7,9 +7,10 @@
  * A row leaves the cache only after both. The file commits far less often than Kafka, so a busy key seldom costs a write there.
  */
 import type { Place } from '../errors.ts'
-import type { Packed } from '../packed.ts'
+import { pack, type Packed } from '../packed.ts'
 import type { Header, HeldUpdate, Row, Rows, StreamRecord } from '../topology/plan.ts'
 import type { Memory } from './memory.ts'
+import { RestoreBuffer } from './restore-buffer.ts'
 import type { Change, Table } from './state-file.ts'
 
 /** The running task. A store without one only follows its changelog. */
@@ -68,6 +69,8 @@ export class RowStore implements Rows {
   readonly #entries = new Map<Packed, Entry>()
   #unflushed: Entry[] = []
   #unsaved: Entry[] = []
+  /** Records of the changelog for keys that are not in the cache. They are saved before a key enters it. */
+  #restored: RestoreBuffer | undefined
   /** Most updates follow a read of their key. */
   #lastRead: Entry | undefined
   #updates = 0
@@ -105,6 +108,7 @@ export class RowStore implements Rows {
 
   get(key: Packed): Row | undefined {
     const entry = (this.#lastRead = this.#entries.get(key))
+    if (entry === undefined) this.#saveRestored()
     const row = entry === undefined ? this.table.get(key) : rowOf(entry)
     if (entry === undefined && !this.#memory.isFull) this.#add(key, row)
     return row !== undefined && this.#isAlive(row) ? row : undefined
@@ -132,6 +136,7 @@ export class RowStore implements Rows {
     owner.admit(this, key.length + (value?.length ?? 0))
     const isHeld = this.#listener !== undefined
     const known = this.#lastRead?.key === key ? this.#lastRead : this.#entries.get(key)
+    if (known === undefined) this.#saveRestored()
     const entry = known ?? this.#add(key, isHeld ? this.table.get(key) : undefined)
     if (isHeld) this.#hold(entry, cause?.timestamp ?? timestamp, cause?.headers ?? NO_HEADERS, owner.place())
     if (entry.sequence === 0) this.#unflushed.push(entry)
@@ -143,10 +148,16 @@ export class RowStore implements Rows {
   }
 
   /** Takes a record of the changelog. Only the task expires rows, because the changelog's time may be ahead of its clock. */
-  restore(key: Packed, value: Packed | null, timestamp: number): void {
+  restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
     // It throws for a row of another shape.
-    if (value !== null) this.table.plan.timeOf?.({ key, value, timestamp })
-    this.#change(this.#entries.get(key) ?? this.#add(key), value, timestamp)
+    if (value !== null) this.table.timeOf(key, value, timestamp)
+    const entry = this.#entries.size === 0 ? undefined : this.#entries.get(pack(key))
+    if (entry !== undefined) return this.#change(entry, value && pack(value), timestamp)
+    const restored = (this.#restored ??= new RestoreBuffer())
+    const { sizeBytes } = restored
+    restored.add(key, value, timestamp)
+    this.#memory.usedBytes += restored.sizeBytes - sizeBytes
+    this.#updates += 1
   }
 
   expire(beforeMs: number): void {
@@ -196,6 +207,7 @@ export class RowStore implements Rows {
   /** Forgets the cache with all its updates. */
   drop(): void {
     this.#keepOnly([])
+    this.#dropRestored()
     this.#unflushed = []
     this.#unsaved = []
     this.#expiredBeforeMs = -Infinity
@@ -247,10 +259,22 @@ export class RowStore implements Rows {
 
   /** In the order of the keys, SQLite visits each page once. */
   #saveChanges(): void {
+    this.#saveRestored()
     if (this.#unsaved.length === 0) return
     this.table.write(this.#unsaved.sort((a, b) => (a.key < b.key ? -1 : 1)))
     for (const entry of this.#unsaved) entry.isUnsaved = false
     this.#unsaved = []
+  }
+
+  #saveRestored(): void {
+    if (this.#restored === undefined) return
+    this.table.writeBytes(this.#restored.rows())
+    this.#dropRestored()
+  }
+
+  #dropRestored(): void {
+    this.#memory.usedBytes -= this.#restored?.sizeBytes ?? 0
+    this.#restored = undefined
   }
 
   /** A row that has changed since its page was read comes as it is now. */

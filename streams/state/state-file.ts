@@ -31,6 +31,13 @@ export interface Change extends Omit<Row, 'value'> {
   readonly value: Packed | null
 }
 
+/** The same as bytes. */
+export interface ByteChange {
+  readonly key: Uint8Array
+  readonly value: Uint8Array | null
+  readonly timestamp: number
+}
+
 interface StoredRow {
   readonly key: Uint8Array
   readonly value: Uint8Array
@@ -160,10 +167,9 @@ export class Table {
 
   get(key: Packed): Row | undefined {
     try {
-      const row = this.#statement('SELECT value, timestamp, checksum FROM $rows WHERE key = ?').get(
-        blobOf(key),
-      )
-      return row && this.#checked(key, row as unknown as StoredRow)
+      const blob = blobOf(key)
+      const row = this.#statement('SELECT value, timestamp, checksum FROM $rows WHERE key = ?').get(blob)
+      return row && this.#checked(blob, row as unknown as StoredRow, key)
     } catch (error) {
       throw (this.#health.failure ??= stateError(this.what, this.#path, error))
     }
@@ -191,25 +197,34 @@ export class Table {
     return row === undefined ? -1 : this.plan.timeOf!(row)
   }
 
-  /** Takes each key at most once. A statement costs more than a row, so one statement writes many rows. */
+  /** Takes each key at most once. */
   write(changes: readonly Change[]): void {
+    this.writeBytes(asBytes(changes))
+  }
+
+  /** Takes each key at most once. A statement costs more than a row, so one statement writes many rows. */
+  writeBytes(changes: Iterable<ByteChange>): void {
     let values: (number | Uint8Array | null)[] = []
-    for (const change of changes) {
-      const row = change as Row
-      if (change.value === null) this.#run('DELETE FROM $rows WHERE key = ?', blobOf(row.key))
+    for (const { key, value, timestamp } of changes) {
+      if (value === null) this.#run('DELETE FROM $rows WHERE key = ?', key)
       else
         values.push(
-          blobOf(row.key),
-          blobOf(row.value),
-          row.timestamp,
-          checksumOf(row),
-          this.plan.timeOf?.(row) ?? null,
+          key,
+          value,
+          timestamp,
+          checksumOf(key, value, timestamp),
+          this.timeOf(key, value, timestamp),
         )
       if (values.length < COLUMNS * MANY_ROWS) continue
       this.#run(WRITE_MANY, ...values)
       values = []
     }
     while (values.length > 0) this.#run(WRITE_ONE, ...values.splice(0, COLUMNS))
+  }
+
+  /** Throws for a row of another shape. */
+  timeOf(key: Uint8Array, value: Uint8Array, timestamp: number): number | null {
+    return this.plan.timeOf?.({ key: pack(key), value: pack(value), timestamp }) ?? null
   }
 
   deleteBefore(timeMs: number): void {
@@ -236,16 +251,18 @@ export class Table {
       const rows = this.#statement(`SELECT key, value, timestamp, checksum FROM $rows WHERE ${where}`).all(
         ...values,
       )
-      return (rows as unknown as StoredRow[]).map((row) => this.#checked(packedOf(row.key), row))
+      return (rows as unknown as StoredRow[]).map((row) => this.#checked(bytesOf(row.key), row))
     } catch (error) {
       throw (this.#health.failure ??= stateError(this.what, this.#path, error))
     }
   }
 
   /** SQLite notices damage to its tree, but not to the bytes of a row. */
-  #checked(key: Packed, { value, timestamp, checksum }: StoredRow): Row {
-    const row = { key, value: packedOf(value), timestamp }
-    if (checksum === checksumOf(row)) return row
+  #checked(key: Uint8Array, row: StoredRow, packedKey = pack(key)): Row {
+    const { timestamp, checksum } = row
+    const value = bytesOf(row.value)
+    if (checksum === checksumOf(key, value, timestamp))
+      return { key: packedKey, value: pack(value), timestamp }
     throw new DamagedStateError(this.what, this.#path, 'A row has a wrong checksum.')
   }
 
@@ -279,15 +296,20 @@ function blobOf(packed: Packed): Uint8Array {
   return packed === '' ? EMPTY : unpack(packed)
 }
 
+function* asBytes(changes: readonly Change[]): Generator<ByteChange> {
+  for (const { key, value, timestamp } of changes)
+    yield { key: blobOf(key), value: value === null ? null : blobOf(value), timestamp }
+}
+
 /** Damage may have changed the type of a column. */
-function packedOf(blob: Uint8Array): Packed {
-  return ArrayBuffer.isView(blob) ? pack(blob) : ''
+function bytesOf(blob: Uint8Array): Uint8Array {
+  return ArrayBuffer.isView(blob) ? blob : EMPTY
 }
 
 /** FNV-1a. */
-function checksumOf({ key, value, timestamp }: Row): number {
+function checksumOf(key: Uint8Array, value: Uint8Array, timestamp: number): number {
   let sum = 0x811c9dc5 ^ timestamp ^ (timestamp / 2 ** 32)
-  for (let at = 0; at < key.length; at++) sum = Math.imul(sum ^ key.charCodeAt(at), 0x01000193)
-  for (let at = 0; at < value.length; at++) sum = Math.imul(sum ^ value.charCodeAt(at), 0x01000193)
+  for (let at = 0; at < key.length; at++) sum = Math.imul(sum ^ key[at]!, 0x01000193)
+  for (let at = 0; at < value.length; at++) sum = Math.imul(sum ^ value[at]!, 0x01000193)
   return sum
 }

@@ -1,5 +1,4 @@
 import { placeText, reasonOf, StreamsError } from '../errors.ts'
-import { pack } from '../packed.ts'
 import type { RowStore } from '../state/row-store.ts'
 import type { SourceNode } from '../topology/plan.ts'
 import type { BadRecords } from './bad-records.ts'
@@ -9,7 +8,7 @@ import { decoded } from './input.ts'
 /** Puts a record of its changelog into a store. */
 export function restore(store: RowStore, record: InputRecord, timestamp = record.timestamp): void {
   try {
-    if (record.key !== null) store.restore(pack(record.key), record.value && pack(record.value), timestamp)
+    if (record.key !== null) store.restore(record.key, record.value, timestamp)
   } catch (cause) {
     const { what, plan } = store.table
     throw new StreamsError(

@@ -1,6 +1,7 @@
 /** A store with a tiny cache and a real file, held against a Map, with crashes between any two steps. */
 import { readFileSync, writeFileSync } from 'node:fs'
 
+import { unpack } from '../../../streams/packed.ts'
 import { Memory } from '../../../streams/state/memory.ts'
 import type { RowStore } from '../../../streams/state/row-store.ts'
 import type { Change } from '../../../streams/state/state-file.ts'
@@ -17,7 +18,7 @@ function open(path: string, memory: Memory, changelog: Change[] = []): [TaskStat
   const state = new TaskState(path, 'task 0_0', [PLAN], memory)
   const store = state.stores[0]!
   for (const { key, value, timestamp } of changelog.slice(store.table.position.offsets[0]))
-    store.restore(key, value, timestamp)
+    store.restore(unpack(key), value === null ? null : unpack(value), timestamp)
   store.belongTo({
     holdsUpdates: true,
     place: () => undefined,
@@ -93,6 +94,34 @@ test('reads, scans and held updates equal the model, and a crash leaves exactly 
         }
       }
       expect([...store.range()]).toEqual([...model.values()].sort(byKey))
+      state.close()
+      expect(memory.usedBytes).toBe(0)
+    }),
+    { numRuns: 30 },
+  )
+})
+
+test('a store that follows its changelog equals the model, whenever it is read or saved', () => {
+  const key = fc.string({ unit: fc.constantFrom('\0', 'a', '\xff'), maxLength: 3 })
+  const kind = fc.constantFrom('restore', 'restore', 'restore', 'restore', 'delete', 'get', 'scan', 'shed')
+  const steps = fc.array(fc.tuple(kind, key, fc.constantFrom(0, 1, 7000, 20_000)), {
+    minLength: 100,
+    maxLength: 200,
+  })
+  fc.assert(
+    fc.property(steps, (steps) => {
+      const [memory, model] = [new Memory(1_000_000), new Map<string, Row>()]
+      const [state, store] = open(':memory:', memory)
+      for (const [timestamp, [kind, key, size]] of steps.entries()) {
+        const value = String.fromCharCode(timestamp).repeat(size)
+        if (kind === 'restore') model.set(key, { key, value, timestamp })
+        if (kind === 'delete') model.delete(key)
+        if (kind === 'restore' || kind === 'delete')
+          store.restore(unpack(key), kind === 'restore' ? unpack(value) : null, timestamp)
+        if (kind === 'get') expect(store.get(key)).toEqual(model.get(key))
+        if (kind === 'scan') expect([...store.range()]).toEqual([...model.values()].sort(byKey))
+        if (kind === 'shed') memory.shed()
+      }
       state.close()
       expect(memory.usedBytes).toBe(0)
     }),

@@ -7,7 +7,7 @@
  * A row leaves the cache only after both. The file commits far less often than Kafka, so a busy key seldom costs a write there.
  */
 import type { Place } from '../errors.js';
-import type { Packed } from '../packed.js';
+import { type Packed } from '../packed.js';
 import type { HeldUpdate, Row, Rows, StreamRecord } from '../topology/plan.js';
 import type { Memory } from './memory.js';
 import type { Change, Table } from './state-file.js';
@@ -36,7 +36,7 @@ export declare class RowStore implements Rows {
     between(fromMs: number, toMs: number): Iterable<Row>;
     put(key: Packed, value: Packed | null, timestamp: number, cause?: StreamRecord): void;
     /** Takes a record of the changelog. Only the task expires rows, because the changelog's time may be ahead of its clock. */
-    restore(key: Packed, value: Packed | null, timestamp: number): void;
+    restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void;
     expire(beforeMs: number): void;
     hold(listener: (update: HeldUpdate) => void): boolean;
     flush(): void;

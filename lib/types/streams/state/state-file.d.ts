@@ -19,6 +19,12 @@ export interface Position {
 export interface Change extends Omit<Row, 'value'> {
     readonly value: Packed | null;
 }
+/** The same as bytes. */
+export interface ByteChange {
+    readonly key: Uint8Array;
+    readonly value: Uint8Array | null;
+    readonly timestamp: number;
+}
 export declare function deleteStateFile(path: string): void;
 /**
  * At a failure, SQLite may roll back the open transaction, and with it the rows that have left the cache. A query or a user's processor
@@ -54,8 +60,12 @@ export declare class Table {
     /** The first rows from this time and key on. */
     byTime(fromMs: number, from: Packed, toMs: number, count: number): Row[];
     latestMs(): number;
-    /** Takes each key at most once. A statement costs more than a row, so one statement writes many rows. */
+    /** Takes each key at most once. */
     write(changes: readonly Change[]): void;
+    /** Takes each key at most once. A statement costs more than a row, so one statement writes many rows. */
+    writeBytes(changes: Iterable<ByteChange>): void;
+    /** Throws for a row of another shape. */
+    timeOf(key: Uint8Array, value: Uint8Array, timestamp: number): number | null;
     deleteBefore(timeMs: number): void;
     clear(): void;
     savePosition(): void;
