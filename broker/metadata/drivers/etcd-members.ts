@@ -75,7 +75,7 @@ export class EtcdMembers {
 
   /** Returns undefined if the member does not answer or follows no leader. */
   async #ask(address: string): Promise<Answer | undefined> {
-    const call = (path: string): Promise<unknown> => this.#transport.ask(address, path, {}, ANSWER_WITHIN_MS)
+    const call = (path: string): Promise<unknown> => this.#transport.poll(address, path, ANSWER_WITHIN_MS)
     try {
       const [status, { members }] = (await Promise.all([
         call('/v3/maintenance/status'),

@@ -15,15 +15,17 @@ const MAX_SOCKETS_PER_MEMBER = 32
 export class EtcdTransport {
   readonly #certificates: CertificateFiles | undefined
   readonly #pool: Agent
+  readonly #polls: Agent
 
   /** With `certificates`, connections use TLS. The member must have a certificate for its address, and gets ours. */
   constructor(certificates?: CertificateFiles) {
     this.#certificates = certificates
-    const options = { keepAlive: true, maxSockets: MAX_SOCKETS_PER_MEMBER }
-    this.#pool =
+    const pool = (maxSockets: number): Agent =>
       certificates === undefined
-        ? new http.Agent(options)
-        : new https.Agent({ ...options, maxCachedSessions: 0 })
+        ? new http.Agent({ keepAlive: true, maxSockets })
+        : new https.Agent({ keepAlive: true, maxSockets, maxCachedSessions: 0 })
+    this.#pool = pool(MAX_SOCKETS_PER_MEMBER)
+    this.#polls = pool(Infinity)
   }
 
   /** Creates a POST to `member` ("host:port"). The caller writes the body. */
@@ -38,12 +40,18 @@ export class EtcdTransport {
 
   /** Makes one call of the JSON gateway on its own connection, without repeating it. Rejects unless the status is 200. */
   async ask(member: string, path: string, body: object, timeoutMs: number): Promise<unknown> {
-    const request = this.stream(member, path, AbortSignal.timeout(timeoutMs))
-    request.end(JSON.stringify(body))
-    const [response] = (await once(request, 'response')) as [IncomingMessage]
-    const reply = await text(response)
-    if (response.statusCode !== 200) throw new Error(`${path}: ${response.statusCode} ${reply}`)
-    return JSON.parse(reply) as unknown
+    return replyTo(this.stream(member, path, AbortSignal.timeout(timeoutMs)), path, body)
+  }
+
+  /** Like `ask`, for a frequent call that changes nothing. It keeps its connection, but waits behind no other request. */
+  async poll(member: string, path: string, timeoutMs: number): Promise<unknown> {
+    const options = { agent: this.#polls, signal: AbortSignal.timeout(timeoutMs) }
+    const request = this.#request(member, path, options)
+    return replyTo(request, path, {}).catch((error: unknown) => {
+      // A member that has started again does not know the connection.
+      if (!request.reusedSocket || options.signal.aborted) throw error
+      return replyTo(this.stream(member, path, options.signal), path, {})
+    })
   }
 
   /** Calls `listener` once, as soon as the member may receive what is written to the request. */
@@ -56,6 +64,7 @@ export class EtcdTransport {
 
   close(): void {
     this.#pool.destroy()
+    this.#polls.destroy()
   }
 
   #request(member: string, path: string, options: RequestOptions): ClientRequest {
@@ -67,6 +76,14 @@ export class EtcdTransport {
     }
     return https.request(`https://${member}${path}`, secured)
   }
+}
+
+async function replyTo(request: ClientRequest, path: string, body: object): Promise<unknown> {
+  request.end(JSON.stringify(body))
+  const [response] = (await once(request, 'response')) as [IncomingMessage]
+  const reply = await text(response)
+  if (response.statusCode !== 200) throw new Error(`${path}: ${response.statusCode} ${reply}`)
+  return JSON.parse(reply) as unknown
 }
 
 /** With TLS, nothing is sent before the member's certificate is verified. */
