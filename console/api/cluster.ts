@@ -121,6 +121,9 @@ export interface PartitionRow {
 export interface TopicDetail {
   readonly topic: TopicRow
   readonly minInsyncReplicas: number | null
+  /** -1: no limit. */
+  readonly retentionMs: number | null
+  readonly retentionBytes: number | null
   readonly isTiered?: true
   readonly partitions: readonly PartitionRow[]
   /** The groups that read it, with their lag in this topic only. */

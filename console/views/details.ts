@@ -12,6 +12,8 @@ export function topicDetail(name: string, picture: Picture, view: View, sight: S
   return {
     topic: row,
     minInsyncReplicas: topic.minInsyncReplicas,
+    retentionMs: topic.retentionMs ?? null,
+    retentionBytes: topic.retentionBytes ?? null,
     ...(topic.tiering && { isTiered: true }),
     partitions: topic.partitions.map((partition, index) =>
       partitionRow(partition, index, sight.cluster ? sizeOf(partition) : null),

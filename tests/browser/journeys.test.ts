@@ -33,7 +33,7 @@ const VIEWS = [
   ['#/nodes', 'Broker 3'],
   ['#/nodes/2', 'page-views'],
   ['#/topics', 'shipments'],
-  ['#/topics/orders', /^peak \d/],
+  ['#/topics/orders/partitions', /^peak \d/],
   ['#/topics/orders/producers', 'cover all its topics'],
   ['#/topics/orders/consumers', 'billing'],
   ['#/topics/orders/settings', 'cleanup.policy'],

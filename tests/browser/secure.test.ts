@@ -98,7 +98,7 @@ await describeInBrowser('the page of a secure cluster', (open) => {
   })
 
   test('a user gets only the buttons that the ACLs allow', async () => {
-    const page = await open(`${web.url}#/topics/orders`)
+    const page = await open(`${web.url}#/topics/orders/partitions`)
     const writing = page
       .getByRole('main')
       .getByRole('button', { name: /^(Edit|Move|Delete|Reset|Produce|Export)/ })

@@ -95,7 +95,7 @@ export function TopicActions({ topic }: { topic: string }) {
           icon="close"
           dialog={(onClose) => <EmptyDialog topic={topic} onClose={onClose} />}
         >
-          Empty
+          Purge
         </Opener>
       )}
       {!isInternal && (
@@ -192,7 +192,7 @@ function CreateDialog({ onClose }: Closing) {
     await ask(createTopic, preview.data!.topic)
     onClose()
     toast(`Created topic ${wish.name}.`)
-    go(href(['topics', wish.name]))
+    go(href(['topics', wish.name, 'partitions']))
   }
   const nodes = plural(overview.value?.nodes.length ?? 0, 'node')
   return (
@@ -294,11 +294,11 @@ function EmptyDialog({ topic, onClose }: Closing & { topic: string }) {
     if (!preview.data) throw preview.error ?? new Failed('busy', 'Wait for the preview, and read it first.')
     await preview.confirm(ask(emptyTopic, preview.data.emptying))
     onClose()
-    toast(`Emptied topic ${topic}.`)
-    go(href(['topics', topic]))
+    toast(`Purged topic ${topic}.`)
+    go(href(['topics', topic, 'partitions']))
   }
   return (
-    <ConfirmByName title={`Empty ${topic}`} name={topic} label="Empty topic" run={run} onClose={onClose}>
+    <ConfirmByName title={`Purge ${topic}`} name={topic} label="Purge topic" run={run} onClose={onClose}>
       <p>
         The brokers delete the records that the topic has now. This cannot be undone. The topic and its
         settings stay, and so do records that arrive after this preview.

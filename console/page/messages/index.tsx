@@ -55,7 +55,7 @@ function Messages({ topic }: { topic: string }) {
         <Button icon="download" right="export" onClick={() => setExporting(true)}>
           Export
         </Button>
-        {view !== 'live' && <ForwardButton source={query}>Send all</ForwardButton>}
+        {view !== 'live' && <ForwardButton source={query}>Copy to topic</ForwardButton>}
         <ProduceButton />
       </SearchForm>
       <div key={key} class="stack">

@@ -156,10 +156,10 @@ function Body({ address, listed }: Pick<PanelProps, 'address' | 'listed'>) {
           disabled={isCut(hit)}
           onClick={() => (template.value = hit)}
         >
-          Produce again, changed
+          Edit and resend
         </Button>
         <ForwardButton small source={address}>
-          Send to a topic
+          Copy to topic
         </ForwardButton>
       </div>
       <ErrorNotice error={error} />

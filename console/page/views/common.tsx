@@ -1,6 +1,7 @@
 /** What several views show in the same way. */
 import type { ComponentChildren } from 'preact'
 
+import { SCHEMAS_TOPIC } from '../../../common/schemas-topic.ts'
 import type { GroupRow, NodeRow, Overview, PartitionRow, TopicRow } from '../../api/cluster.ts'
 import {
   Badge,
@@ -152,6 +153,9 @@ export const GROUP_COLUMNS = {
 } satisfies Record<string, Column<GroupRow>>
 
 export const groupHref = ({ id }: { id: string }): string => href(['groups', id])
+/** Kafka does not mark the schema registry's topic, but it belongs to no application either. */
+export const isInternal = (topic: TopicRow): boolean => topic.isInternal || topic.name === SCHEMAS_TOPIC
+
 export const topicHref = ({ name }: { name: string }): string => href(['topics', name])
 
 export function BrokerLink({ id }: { id: number }) {

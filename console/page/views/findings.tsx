@@ -45,7 +45,7 @@ export function FindingCard({ finding, aside, effects = [] }: FindingProps) {
   const tone = SEVERITY_TONES[severity]
   const links = [
     ...(node === null ? [] : [[`Node ${node}`, href(['nodes', node])] as const]),
-    ...topics.slice(0, MOST_LINKS).map((name) => [name, href(['topics', name])] as const),
+    ...topics.slice(0, MOST_LINKS).map((name) => [name, href(['topics', name, 'partitions'])] as const),
     ...groups.slice(0, MOST_LINKS).map((id) => [id, href(['groups', id])] as const),
   ]
   const facts: [string, ComponentChildren][] = [

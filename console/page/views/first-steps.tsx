@@ -2,6 +2,7 @@
 import { shellWord } from '../../../diagnosis/words.ts'
 import { CreateTopicButton } from '../changes/index.tsx'
 import { Command, Empty, overview, session, topics } from '../kit/index.ts'
+import { isInternal } from './common.tsx'
 
 const BY_ACLS = ' You see only what your Kafka user may describe.'
 
@@ -15,7 +16,7 @@ export function NoTopics() {
 
 /** With `topic`, it is about the groups of that topic. */
 export function NoGroups({ topic }: { topic?: string }) {
-  const read = topic ?? topics.value.find(({ isInternal }) => !isInternal)?.name
+  const read = topic ?? topics.value.find((one) => !isInternal(one))?.name
   return (
     <Empty
       icon="groups"

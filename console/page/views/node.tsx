@@ -157,7 +157,7 @@ function Replicas({ node }: { node: NodeRow }) {
             label="replicas"
             rows={rows}
             rowKey={({ topic, partition }) => `${topic} ${partition}`}
-            href={({ topic }) => href(['topics', topic])}
+            href={({ topic }) => href(['topics', topic, 'partitions'])}
             filter={({ topic }) => topic}
             address=""
             maxRows={12}

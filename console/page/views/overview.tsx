@@ -31,6 +31,7 @@ import {
   nodeState,
   OPTIONAL,
   sum,
+  isInternal,
   topicHref,
   whenRead,
   WithOverview,
@@ -134,7 +135,7 @@ function Figures({ overview }: { overview: Overview }) {
   const { nodes, offline, underMinIsr, underReplicated, moving, isComplete } = overview
   const up = nodes.filter((node) => nodeState(node)[0] !== 'critical').length
   const brokers = nodes.flatMap((node) => node.brokers)
-  const internal = topics.value.filter(({ isInternal }) => isInternal).length
+  const internal = topics.value.filter(isInternal).length
   const read = (amount: number): string => count(isComplete || amount > 0 ? amount : null)
   const [tone, trouble] =
     offline > 0
@@ -194,7 +195,7 @@ function Backup({ overview: { bucket, findings } }: { overview: Overview }) {
 }
 
 function Leaders() {
-  const own = topics.value.filter(({ isInternal }) => !isInternal)
+  const own = topics.value.filter((topic) => !isInternal(topic))
   return (
     <div class="columns">
       <Card title="Busiest topics" actions={<a href="#/topics">All topics</a>}>

@@ -5,6 +5,7 @@ import {
   bytes,
   Chart,
   count,
+  duration,
   href,
   Loaded,
   may,
@@ -60,17 +61,17 @@ export function TopicView({ name }: { name: string }) {
 }
 
 function Topic({ detail }: { detail: TopicDetail }) {
-  const { topic, minInsyncReplicas } = detail
+  const { topic, minInsyncReplicas, retentionMs, retentionBytes } = detail
   const tabs = [
+    ...(may('messages')
+      ? [{ path: 'messages', title: 'Messages', view: <TopicMessages topic={topic.name} /> }]
+      : []),
     {
       path: 'partitions',
       title: 'Partitions',
       count: topic.partitions,
       view: <Partitions detail={detail} />,
     },
-    ...(may('messages')
-      ? [{ path: 'messages', title: 'Messages', view: <TopicMessages topic={topic.name} /> }]
-      : []),
     { path: 'producers', title: 'Producers', view: <Clients topic={topic.name} /> },
     {
       path: 'consumers',
@@ -92,6 +93,14 @@ function Topic({ detail }: { detail: TopicDetail }) {
         </Stat>
         <Stat label="Records in">{rate(topic.recordsRate)}</Stat>
         <Stat label="Largest lag">{count(topic.lag)}</Stat>
+        {topic.cleanup?.includes('delete') && (
+          <Stat
+            label="Retention"
+            note={(retentionBytes ?? -1) >= 0 && `or ${bytes(retentionBytes)} per partition`}
+          >
+            {retentionMs === -1 ? 'unlimited' : duration(retentionMs)}
+          </Stat>
+        )}
         <Stat label="Replicas">{topic.replicationFactor}</Stat>
         <Stat label="Minimum in sync">{count(minInsyncReplicas)}</Stat>
       </Stats>

@@ -17,15 +17,19 @@ import {
   Text,
   topics,
 } from '../kit/index.ts'
-import { figures, healthColumn, names, topicHref, whenRead } from './common.tsx'
+import { figures, healthColumn, isInternal, names, topicHref, whenRead } from './common.tsx'
 import { NoTopics } from './first-steps.tsx'
 
 const COLUMNS: readonly Column<TopicRow>[] = [
   names('Topic', ({ name }) => name, {
-    cell: ({ name, isInternal, isMirrored, cleanup }) => (
+    cell: (topic) => (
       <>
-        <Text value={name} /> {isMirrored && <Badge tone="info">mirrored</Badge>}{' '}
-        {isInternal ? <Badge>internal</Badge> : cleanup?.includes('compact') && <Badge>compacted</Badge>}
+        <Text value={topic.name} /> {topic.isMirrored && <Badge tone="info">mirrored</Badge>}{' '}
+        {isInternal(topic) ? (
+          <Badge>internal</Badge>
+        ) : (
+          topic.cleanup?.includes('compact') && <Badge>compacted</Badge>
+        )}
       </>
     ),
   }),
@@ -36,16 +40,11 @@ const COLUMNS: readonly Column<TopicRow>[] = [
     width: 84,
     hint: 'The replication factor',
   }),
-  figures(
-    'Records',
-    ({ records }) => records,
-    (records) => `${records ? '≤ ' : ''}${count(records)}`,
-    {
-      optional: true,
-      width: 136,
-      hint: 'The end offsets less the start offsets. Compaction and transactions leave offsets without a record.',
-    },
-  ),
+  figures('Records', ({ records }) => records, count, {
+    optional: true,
+    width: 136,
+    hint: 'An upper limit: the end offsets less the start offsets. Compaction and transactions leave offsets without a record.',
+  }),
   figures('On disk', (topic) => topic.bytes, bytes, {
     below: true,
     width: 96,
@@ -63,8 +62,8 @@ export function TopicsView() {
   const [withInternal, onlyUnhealthy] = [param('internal') !== '', param('unhealthy') !== '']
   const rows = useMemo(
     () =>
-      topics.value.filter(({ isInternal, health }) =>
-        onlyUnhealthy ? health !== 'ok' : withInternal || !isInternal,
+      topics.value.filter((topic) =>
+        onlyUnhealthy ? topic.health !== 'ok' : withInternal || !isInternal(topic),
       ),
     [topics.value, withInternal, onlyUnhealthy],
   )

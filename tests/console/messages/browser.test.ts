@@ -146,7 +146,7 @@ await describeInBrowser('the messages of a topic', (open) => {
       await sees(page, 'Some records are not decoded, so the filter may miss them.')
       await rowsOf(page).click()
       await sees(page, 'Avro, schema 2')
-      await button(page, 'Produce again, changed').click()
+      await button(page, 'Edit and resend').click()
       expect(await form.getByLabel('Value', { exact: true }).inputValue()).toBe(
         '{"id":9007199254740993,"city":"Köln","note":null}',
       )
@@ -184,7 +184,7 @@ await describeInBrowser('the messages of a topic', (open) => {
     await page.keyboard.press('Enter')
 
     await rowsOf(page).click()
-    await button(page, 'Produce again, changed').click()
+    await button(page, 'Edit and resend').click()
     await form.getByLabel('Format of value', { exact: true }).selectOption('null')
     await form.getByRole('button', { name: 'Produce' }).click()
     await sees(page, '2 records so far.')
@@ -244,7 +244,7 @@ await describeInBrowser('the messages of a topic', (open) => {
     await sees(page, '12:00:00.000 UTC+2')
     await button(page, 'Close').click()
 
-    await button(page, 'Send all').click()
+    await button(page, 'Copy to topic').click()
     await allowChangesIn(page)
     await page.getByLabel('To topic').fill('orders')
     await sees(page, 'partition 0: 0, 2')
@@ -253,11 +253,11 @@ await describeInBrowser('the messages of a topic', (open) => {
     expect((await scene.messages.search({ topic: 'orders' })).hits).toHaveLength(2)
     await button(page, 'Close').click()
 
-    await button(page, 'Empty').click()
+    await button(page, 'Purge').click()
     await page.getByRole('dialog').getByText('at most').waitFor()
     await page.getByLabel('Type the name to confirm').fill('dead')
-    await button(page, 'Empty topic').click()
-    await sees(page, 'Emptied topic dead.')
+    await button(page, 'Purge topic').click()
+    await sees(page, 'Purged topic dead.')
     expect((await scene.messages.search({ topic: 'dead' })).hits).toEqual([])
   })
 
