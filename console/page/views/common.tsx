@@ -1,7 +1,6 @@
 /** What several views show in the same way. */
 import type { ComponentChildren } from 'preact'
 
-import { SCHEMAS_TOPIC } from '../../../common/schemas-topic.ts'
 import type { GroupRow, NodeRow, Overview, PartitionRow, TopicRow } from '../../api/cluster.ts'
 import {
   Badge,
@@ -154,7 +153,7 @@ export const GROUP_COLUMNS = {
 
 export const groupHref = ({ id }: { id: string }): string => href(['groups', id])
 /** Kafka does not mark the schema registry's topic, but it belongs to no application either. */
-export const isInternal = (topic: TopicRow): boolean => topic.isInternal || topic.name === SCHEMAS_TOPIC
+export const isInternal = (topic: TopicRow): boolean => topic.isInternal || topic.name === '_schemas'
 
 export const topicHref = ({ name }: { name: string }): string => href(['topics', name])
 
