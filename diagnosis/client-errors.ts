@@ -16,7 +16,7 @@ export const CLIENT_ERRORS: Readonly<Record<string, readonly ClientError[]>> = {
   Connections: [
     {
       errors: [],
-      printed: ['Connection to node -1 could not be established', 'Connection refused', 'ECONNREFUSED'],
+      printed: ['Connection to node -1 (…) could not be established', 'Connection refused', 'ECONNREFUSED'],
       cause:
         'the broker is down, a firewall blocks its port, or it advertises an address that the client cannot reach.',
       fix: 'run status, and check that the client reaches every broker, not only the bootstrap address',

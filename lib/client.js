@@ -11739,6 +11739,8 @@ var DescribeClients = defineApi({
     errorMessage: t.string,
     /** The broker has reached its limit of clients or topics lately, so some are missing. */
     isPartial: t.boolean,
+    /** Brokers that have replicas, but are not registered now. */
+    absentBrokers: t.array(t.int32),
     clients: t.array({
       user: t.string,
       address: t.string,
@@ -11791,8 +11793,9 @@ async function describeClients(cluster, options = {}) {
   const ask = async (broker) => {
     const attempt = async () => checked(await (await cluster.broker(broker)).request(DescribeClients, { topic: options.topic ?? "" }));
     try {
-      const { clients: clients2, isPartial } = await cluster.retry("DescribeClients", attempt, options);
+      const { clients: clients2, isPartial, absentBrokers } = await cluster.retry("DescribeClients", attempt, options);
       if (isPartial) gaps.push(`Broker ${broker} has more clients or topics than it can list.`);
+      for (const id of absentBrokers) gaps.push(`Broker ${id} is down, so the rates lack what it has served.`);
       return clients2.map((client) => ({ ...client, broker }));
     } catch (error) {
       if (!(error instanceof KafkaError) || error.error.endsWith("AUTHORIZATION_FAILED")) throw error;
@@ -11809,7 +11812,7 @@ async function describeClients(cluster, options = {}) {
   const clients = Array.from(same.values(), merged).sort(
     (a, b) => traffic(b) - traffic(a) || b.requestsRate - a.requestsRate
   );
-  return { clients, gaps: gaps.sort() };
+  return { clients, gaps: [...new Set(gaps)].sort() };
 }
 function merged(parts) {
   const { user, address, clientId, software } = parts[0];

@@ -303,6 +303,7 @@ class Append implements AppendOutcome {
     const where = { topic: this.#name ?? this.#topic.topicId, partition: this.#index }
     const response = refused(toKafkaError(error, context.logger, where), this.#name, this.#index, context)
     context.traffic.countError(response.errorCode)
+    if (this.#asked !== undefined) context.client?.failedToWrite(this.#asked.topic)
     const log = this.records !== null && tellsLogStart(error, this.records) ? this.#asked?.log : undefined
     this.#production.answer(this.#place, log ? { ...response, logStartOffset: log.logStartOffset } : response)
   }

@@ -23,8 +23,9 @@ export async function describeClients(
     const attempt = async (): Promise<Answer> =>
       checked(await (await cluster.broker(broker)).request(DescribeClients, { topic: options.topic ?? '' }))
     try {
-      const { clients, isPartial } = await cluster.retry('DescribeClients', attempt, options)
+      const { clients, isPartial, absentBrokers } = await cluster.retry('DescribeClients', attempt, options)
       if (isPartial) gaps.push(`Broker ${broker} has more clients or topics than it can list.`)
+      for (const id of absentBrokers) gaps.push(`Broker ${id} is down, so the rates lack what it has served.`)
       return clients.map((client) => ({ ...client, broker }))
     } catch (error) {
       if (!(error instanceof KafkaError) || error.error.endsWith('AUTHORIZATION_FAILED')) throw error
@@ -43,7 +44,7 @@ export async function describeClients(
   const clients = Array.from(same.values(), merged).sort(
     (a, b) => traffic(b) - traffic(a) || b.requestsRate - a.requestsRate,
   )
-  return { clients, gaps: gaps.sort() }
+  return { clients, gaps: [...new Set(gaps)].sort() }
 }
 
 function merged(parts: readonly OfBroker[]): ClientDescription {

@@ -18,6 +18,8 @@ export const DescribeClients = defineApi({
     errorMessage: t.string,
     /** The broker has reached its limit of clients or topics lately, so some are missing. */
     isPartial: t.boolean,
+    /** Brokers that have replicas, but are not registered now. */
+    absentBrokers: t.array(t.int32),
     clients: t.array({
       user: t.string,
       address: t.string,

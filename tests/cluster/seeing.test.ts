@@ -122,10 +122,36 @@ test('a slow follower counts as remote time, and a quota as throttle time', asyn
   expect(spentMs('Fetch', 'remote')).toBeGreaterThan(spentMs('Fetch', 'local'))
   expect(spentMs('Produce', 'throttle')).toBe(0)
 
-  await alterQuotas(admin, { 'client-id': 'slow' }, { producer_byte_rate: 1000 })
+  await producer.close()
+  const limited = new Producer(as(ADMIN.user, 'limited'))
+  await alterQuotas(admin, { 'client-id': 'limited' }, { producer_byte_rate: 1000 })
   await waitUntil(async () => {
-    await producer.send({ topic: 'salaries', value: 'x'.repeat(4000) })
+    await limited.send({ topic: 'salaries', value: 'x'.repeat(4000) })
     return spentMs('Produce', 'throttle') > 0
   }, 'the quota throttles')
-  await producer.close()
+  expect((await describeClients(admin)).clients.find(({ clientId }) => clientId === 'limited')).toMatchObject(
+    {
+      lastError: { error: 'THROTTLING_QUOTA_EXCEEDED', api: 'Produce' },
+    },
+  )
+  await limited.close()
+})
+
+test('a topic lists a producer whose batches are all refused', async () => {
+  const topic = { name: 'tiny', assignment: [[1]], configs: { 'max.message.bytes': '100' } }
+  allChecked(await createTopics(admin, [topic]))
+  const producer = new Producer(as(ADMIN.user, 'large'))
+  await expect(producer.send({ topic: 'tiny', value: 'x'.repeat(1000) })).rejects.toThrow(/max.message.bytes/)
+  await producer.close().catch(() => {})
+  expect((await describeClients(admin, { topic: 'tiny' })).clients).toMatchObject([
+    { clientId: 'large', writes: ['tiny'], bytesInRate: 0, lastError: { error: 'MESSAGE_TOO_LARGE' } },
+  ])
+})
+
+test('the list says that a broker is down', async () => {
+  await brokers.stop(2)
+  await waitUntil(async () => (await admin.metadata([])).brokers.length === 1, 'broker 2 has left')
+  expect((await describeClients(admin)).gaps).toEqual([
+    'Broker 2 is down, so the rates lack what it has served.',
+  ])
 })

@@ -15,6 +15,7 @@ export const MAX_TOPICS = 50_000
 const MAX_NAME_CHARS = 200
 /** Rates cover the present window and the one before it. */
 const WINDOW_MS = 30_000
+const THROTTLED = 'THROTTLING_QUOTA_EXCEEDED'
 const SWEEP_MS = 10_000
 
 export class Clients {
@@ -149,6 +150,11 @@ export class Client {
     this.#use(this.#writes, topic)
   }
 
+  /** The topic exists and the client may write to it, but the batch was refused. */
+  failedToWrite(topic: string): void {
+    this.#use(this.#writes, topic)
+  }
+
   read(topic: string, bytes: number): void {
     this.#counts.bytesOut += bytes
     this.#use(this.#reads, topic)
@@ -156,6 +162,16 @@ export class Client {
 
   refused({ error, api = '' }: Refused): void {
     this.#error = { name: error, api, atMs: this.lastMs }
+  }
+
+  /** A pause for a quota counts as an error, but hides no recent one. */
+  throttled(api: string): void {
+    if (
+      this.#error === undefined ||
+      this.#error.name === THROTTLED ||
+      this.lastMs - this.#error.atMs > WINDOW_MS
+    )
+      this.#error = { name: THROTTLED, api, atMs: this.lastMs }
   }
 
   uses(topic: string): boolean {

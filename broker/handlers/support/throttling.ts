@@ -28,6 +28,7 @@ export function throttled(
   if (throttleTimeMs > 0) {
     mute(throttleTimeMs)
     context.throttledMs = throttleTimeMs
+    context.client?.throttled(route.api.name)
     const { clientId, clientHost: address, identity } = context
     const quota = throttleTimeMs > Math.max(asked, produced) ? 'request_percentage' : quotaOf(route)
     quotas.notePause(quota, { api: route.api.name, clientId, address, user: identity.user }, throttleTimeMs)
