@@ -19,7 +19,7 @@ export interface Position {
 export interface Change extends Omit<Row, 'value'> {
     readonly value: Packed | null;
 }
-/** The same as bytes. */
+/** A change of a row, with its key and value as bytes. A value of null deletes the row. */
 export interface ByteChange {
     readonly key: Uint8Array;
     readonly value: Uint8Array | null;
