@@ -82,7 +82,14 @@ export class Session implements Disposable {
       ...(kind === 'replication' && { replication: 'database' }),
     }).on('error', (error) => (this.#failure ??= error))
     let warned: string | undefined
-    this.#client.on('notice', ({ severity, message }) => {
+    this.#client.on('notice', ({ severity, message, routine }) => {
+      // Postgres 18 skips changes that are older than the publication, and only warns. Earlier versions fail with this code.
+      if (routine === 'LoadPublications')
+        this.#fail(
+          Object.assign(new Error(`publication is missing at this place of the WAL (${message})`), {
+            code: '42704',
+          }),
+        )
       if (severity === 'WARNING' && message !== warned) log.warn(`Postgres warns: ${(warned = message)}`)
     })
     this.#waitsFor = waitsFor
@@ -136,6 +143,7 @@ export class Session implements Disposable {
     let refusal: Error | null = null
     let wake = (): void => {}
     const take = ({ chunk }: { chunk: Buffer }): void => {
+      if (this.#failure !== undefined) return
       try {
         waiting.push(parse(chunk))
       } catch (error) {
