@@ -1,0 +1,26 @@
+/** The codes and names of share groups (KIP-932) and of their dead letters (KIP-1191), which brokers and clients both use. */
+
+/** A gap is an acquired offset that has no record, such as one that compaction has removed. */
+export const ACKNOWLEDGE = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const
+
+/** With `batch_optimized`, a fetch may acquire more than its `maxRecords` to finish a batch (KIP-1206). */
+export const ACQUIRE_MODES = { batch_optimized: 0, record_limit: 1 } as const
+
+/** The epochs of a share session's first and last request. Those between count up from 1. */
+export const OPEN_SESSION = 0
+export const CLOSE_SESSION = -1
+
+/** The name of a dead-letter topic must begin with this. */
+export const DEAD_LETTER_PREFIX = 'dlq.'
+
+/** The headers that say where a dead letter comes from, all as UTF-8 text. They follow the record's own headers. */
+export const DEAD_LETTER_HEADERS = {
+  topic: '__dlq.errors.topic',
+  partition: '__dlq.errors.partition',
+  offset: '__dlq.errors.offset',
+  group: '__dlq.errors.group',
+  deliveryCount: '__dlq.errors.delivery.count',
+  message: '__dlq.errors.message',
+  /** Our own: "true" if the letter has the key, the value and the headers of the record. */
+  isCopy: '__dlq.errors.copy',
+} as const
