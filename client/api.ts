@@ -108,6 +108,15 @@ export {
 export { listReassignments, alterReassignments, type Reassignment } from './admin/reassignments.ts'
 export { deleteRecords, type RecordsToDelete } from './admin/records.ts'
 export {
+  describeShareGroup,
+  listShareGroupOffsets,
+  alterShareGroupOffsets,
+  deleteShareGroupOffsets,
+  type ShareGroupDescription,
+  type ShareGroupMember,
+  type ShareGroupOffset,
+} from './admin/share-groups.ts'
+export {
   createToken,
   describeTokens,
   renewToken,

@@ -2071,10 +2071,10 @@ function versionsAndCiphersOf(properties) {
     (version) => listed2.length === 0 ? version <= highest : listed2.includes(version.toLowerCase())
   );
   if (enabled.length === 0) throw new ConfigError(`ssl.enabled.protocols must name ${VERSIONS.join(" or ")}.`);
-  const named = properties.list("ssl.cipher.suites") ?? [];
-  const suites = named.flatMap((name) => openSslName(name) ?? []);
+  const named2 = properties.list("ssl.cipher.suites") ?? [];
+  const suites = named2.flatMap((name) => openSslName(name) ?? []);
   const versions = enabled.filter(
-    (version) => named.length === 0 || suites.some((suite) => suite.startsWith("TLS_") === (version === "TLSv1.3"))
+    (version) => named2.length === 0 || suites.some((suite) => suite.startsWith("TLS_") === (version === "TLSv1.3"))
   );
   if (versions.length === 0)
     throw new ConfigError(
@@ -2803,6 +2803,7 @@ __export(stdin_exports, {
   alterQuotas: () => alterQuotas,
   alterReassignments: () => alterReassignments,
   alterReplicaLogDirs: () => alterReplicaLogDirs,
+  alterShareGroupOffsets: () => alterShareGroupOffsets,
   brokerWithId: () => brokerWithId,
   clusterOptionsOf: () => clusterOptionsOf,
   consumerOptionsOf: () => consumerOptionsOf,
@@ -2815,6 +2816,7 @@ __export(stdin_exports, {
   deleteGroup: () => deleteGroup,
   deleteGroupOffsets: () => deleteGroupOffsets,
   deleteRecords: () => deleteRecords,
+  deleteShareGroupOffsets: () => deleteShareGroupOffsets,
   deleteTopics: () => deleteTopics,
   describeAcls: () => describeAcls,
   describeClients: () => describeClients,
@@ -2826,6 +2828,7 @@ __export(stdin_exports, {
   describeProducers: () => describeProducers,
   describeQuorum: () => describeQuorum,
   describeQuotas: () => describeQuotas,
+  describeShareGroup: () => describeShareGroup,
   describeTokens: () => describeTokens,
   describeTopics: () => describeTopics,
   describeTransaction: () => describeTransaction,
@@ -2842,6 +2845,7 @@ __export(stdin_exports, {
   listGroups: () => listGroups,
   listOffsets: () => listOffsets,
   listReassignments: () => listReassignments,
+  listShareGroupOffsets: () => listShareGroupOffsets,
   listTopics: () => listTopics,
   listTransactions: () => listTransactions,
   partitionOfKey: () => partitionOfKey,
@@ -6509,11 +6513,11 @@ var Sender = class {
   }
   /** Returns false if the whole batch must share the error. A broker names the records that it does not take (KIP-467). */
   #failNamedRecords({ queue, batch }, error, answer) {
-    const named = answer?.recordErrors.filter(({ batchIndex }) => batchIndex >= 0 && batchIndex < batch.recordCount) ?? [];
+    const named2 = answer?.recordErrors.filter(({ batchIndex }) => batchIndex >= 0 && batchIndex < batch.recordCount) ?? [];
     const mayBeWritten = error.error === "INVALID_TIMESTAMP" && batch.failedTries > 0;
-    if (named.length === 0 || batch.isSettled || mayBeWritten || this.#settings.transactionalId !== void 0)
+    if (named2.length === 0 || batch.isSettled || mayBeWritten || this.#settings.transactionalId !== void 0)
       return false;
-    const errors = named.map(
+    const errors = named2.map(
       (one) => [one.batchIndex, new KafkaError(error.error, one.batchIndexErrorMessage ?? error.detail)]
     );
     this.#accumulator.failRecords(queue, batch, new Map(errors));
@@ -8742,8 +8746,8 @@ var Commits = class {
   }
 };
 function listed(offsets) {
-  const named = offsets.slice(0, MAX_NAMED_PARTITIONS).map((one) => `${partitionName(one)} from offset ${one.offset}`);
-  return named.join(", ") + (offsets.length > named.length ? `, and ${offsets.length - named.length} more` : "");
+  const named2 = offsets.slice(0, MAX_NAMED_PARTITIONS).map((one) => `${partitionName(one)} from offset ${one.offset}`);
+  return named2.join(", ") + (offsets.length > named2.length ? `, and ${offsets.length - named2.length} more` : "");
 }
 
 // client/consumer/fetcher.ts
@@ -12620,6 +12624,264 @@ function deleteRecords(cluster, partitions, options = {}) {
   });
 }
 
+// client/admin/share-groups.ts
+init_node_20();
+
+// common/protocol/apis/alter-share-group-offsets.ts
+init_node_20();
+init_schema();
+var AlterShareGroupOffsets = defineApi({
+  key: 91,
+  name: "AlterShareGroupOffsets",
+  versions: "0",
+  flexible: "0+",
+  request: {
+    groupId: t.string,
+    topics: t.array({
+      topicName: t.string,
+      partitions: t.array({
+        partitionIndex: t.int32,
+        startOffset: t.int64
+      })
+    })
+  },
+  response: {
+    throttleTimeMs: t.int32,
+    errorCode: t.int16,
+    errorMessage: t.string.nullable().default(null),
+    responses: t.array({
+      topicName: t.string,
+      topicId: t.uuid,
+      partitions: t.array({
+        partitionIndex: t.int32,
+        errorCode: t.int16,
+        errorMessage: t.string.nullable().default(null)
+      })
+    })
+  }
+});
+
+// common/protocol/apis/delete-share-group-offsets.ts
+init_node_20();
+init_schema();
+var DeleteShareGroupOffsets = defineApi({
+  key: 92,
+  name: "DeleteShareGroupOffsets",
+  versions: "0",
+  flexible: "0+",
+  request: {
+    groupId: t.string,
+    topics: t.array({
+      topicName: t.string
+    })
+  },
+  response: {
+    throttleTimeMs: t.int32,
+    errorCode: t.int16,
+    errorMessage: t.string.nullable().default(null),
+    responses: t.array({
+      topicName: t.string,
+      topicId: t.uuid,
+      errorCode: t.int16,
+      errorMessage: t.string.nullable().default(null)
+    })
+  }
+});
+
+// common/protocol/apis/describe-share-group-offsets.ts
+init_node_20();
+init_schema();
+var DescribeShareGroupOffsets = defineApi({
+  key: 90,
+  name: "DescribeShareGroupOffsets",
+  versions: "0-1",
+  flexible: "0+",
+  request: {
+    groups: t.array({
+      groupId: t.string,
+      topics: t.array({
+        topicName: t.string,
+        partitions: t.array(t.int32)
+      }).nullable()
+    })
+  },
+  response: {
+    throttleTimeMs: t.int32,
+    groups: t.array({
+      groupId: t.string,
+      topics: t.array({
+        topicName: t.string,
+        topicId: t.uuid,
+        partitions: t.array({
+          partitionIndex: t.int32,
+          startOffset: t.int64,
+          leaderEpoch: t.int32,
+          lag: t.int64.versions("1+").default(-1),
+          errorCode: t.int16,
+          errorMessage: t.string.nullable().default(null),
+          /** How often the record at the start offset has been delivered without success. */
+          failedDeliveries: t.int16.default(0).tagged(1e3),
+          /** That record holds back all records beyond share.partition.max.record.locks, and there are such records. */
+          isWindowFull: t.boolean.default(false).tagged(1001),
+          /** Records whose dead letter is not written yet. They are part of the lag. */
+          pendingDeadLetters: t.int32.default(0).tagged(1002),
+          /** Why the last attempt to write them failed. Empty if it did not. */
+          deadLetterError: t.string.default("").tagged(1003),
+          /** The next three count from the last reset of the offset. Records that became dead letters. */
+          deadLetters: t.int64.default(0).tagged(1004),
+          /** Records that were rejected or reached the delivery limit in a group without a dead-letter topic. */
+          discarded: t.int64.default(0).tagged(1005),
+          /** Offsets that retention or DeleteRecords removed before the group was done with them. */
+          expired: t.int64.default(0).tagged(1006)
+        })
+      }),
+      errorCode: t.int16,
+      errorMessage: t.string.nullable().default(null)
+    })
+  }
+});
+
+// common/protocol/apis/share-group-describe.ts
+init_node_20();
+init_schema();
+var ShareGroupDescribe = defineApi({
+  key: 77,
+  name: "ShareGroupDescribe",
+  versions: "1",
+  flexible: "0+",
+  request: {
+    groupIds: t.array(t.string),
+    includeAuthorizedOperations: t.boolean
+  },
+  response: {
+    throttleTimeMs: t.int32,
+    groups: t.array({
+      errorCode: t.int16,
+      errorMessage: t.string.nullable().default(null),
+      groupId: t.string,
+      groupState: t.string,
+      groupEpoch: t.int32,
+      assignmentEpoch: t.int32,
+      assignorName: t.string,
+      members: t.array({
+        memberId: t.string,
+        rackId: t.string.nullable().default(null),
+        memberEpoch: t.int32,
+        clientId: t.string,
+        clientHost: t.string,
+        subscribedTopicNames: t.array(t.string),
+        assignment: t.struct({
+          topicPartitions: t.array({
+            topicId: t.uuid,
+            topicName: t.string,
+            partitions: t.array(t.int32)
+          })
+        })
+      }),
+      authorizedOperations: t.int32.default(-2147483648)
+    })
+  }
+});
+
+// client/admin/share-groups.ts
+init_errors();
+function describeShareGroup(cluster, groupId, options = {}) {
+  return askShareCoordinator(cluster, "ShareGroupDescribe", groupId, options, async (coordinator) => {
+    const request = { groupIds: [groupId], includeAuthorizedOperations: false };
+    const group = checked((await coordinator.request(ShareGroupDescribe, request)).groups[0]);
+    return {
+      groupId,
+      type: "Share",
+      protocolType: "share",
+      state: group.groupState,
+      assignor: group.assignorName,
+      groupEpoch: group.groupEpoch,
+      targetAssignmentEpoch: group.assignmentEpoch,
+      members: shareMembersOf(group),
+      coordinator: { nodeId: await nodeIdOf(cluster, coordinator), ...coordinator.address }
+    };
+  });
+}
+function shareMembersOf({ members }) {
+  return members.map((member) => ({
+    memberId: member.memberId,
+    clientId: member.clientId,
+    host: member.clientHost,
+    epoch: member.memberEpoch,
+    topics: member.subscribedTopicNames,
+    assignment: member.assignment.topicPartitions.flatMap(
+      ({ topicName: topic, partitions }) => partitions.map((partition) => ({ topic, partition }))
+    )
+  }));
+}
+function listShareGroupOffsets(cluster, groupId, partitions, options = {}) {
+  const topics = partitions ? named(byTopic(partitions, ({ partition }) => partition)) : null;
+  return askShareCoordinator(cluster, "DescribeShareGroupOffsets", groupId, options, async (coordinator) => {
+    const response = await coordinator.request(DescribeShareGroupOffsets, { groups: [{ groupId, topics }] });
+    return shareOffsetsOf(checked(response.groups[0]));
+  });
+}
+function shareOffsetsOf({ topics }) {
+  const known = (value) => value < 0 ? null : value;
+  return topics.flatMap(
+    ({ topicName: topic, partitions }) => partitions.map((answer) => {
+      const [place, error] = [{ topic, partition: answer.partitionIndex }, errorOf(answer)];
+      if (error !== void 0) return { ...place, error };
+      return {
+        ...place,
+        startOffset: known(answer.startOffset),
+        leaderEpoch: known(answer.leaderEpoch),
+        lag: known(answer.lag),
+        failedDeliveries: answer.failedDeliveries,
+        isWindowFull: answer.isWindowFull,
+        pendingDeadLetters: answer.pendingDeadLetters,
+        deadLetterError: answer.deadLetterError || null,
+        deadLetters: answer.deadLetters,
+        discarded: answer.discarded,
+        expired: answer.expired
+      };
+    })
+  );
+}
+function alterShareGroupOffsets(cluster, groupId, offsets, options = {}) {
+  const topics = named(
+    byTopic(offsets, ({ partition, startOffset }) => ({ partitionIndex: partition, startOffset }))
+  );
+  return askShareCoordinator(cluster, "AlterShareGroupOffsets", groupId, options, async (coordinator) => {
+    const { responses } = checked(await coordinator.request(AlterShareGroupOffsets, { groupId, topics }));
+    return responses.flatMap(
+      ({ topicName: topic, partitions }) => partitions.map((answer) => ({ topic, partition: answer.partitionIndex, ...resultOf(answer) }))
+    );
+  });
+}
+function deleteShareGroupOffsets(cluster, groupId, topics, options = {}) {
+  const request = { groupId, topics: topics.map((topicName) => ({ topicName })) };
+  return askShareCoordinator(cluster, "DeleteShareGroupOffsets", groupId, options, async (coordinator) => {
+    const { responses } = checked(await coordinator.request(DeleteShareGroupOffsets, request));
+    return responses.map((answer) => ({ topic: answer.topicName, ...resultOf(answer) }));
+  });
+}
+function withShareAdvice(error) {
+  if (!(error instanceof KafkaError && error.error === "UNSUPPORTED_VERSION")) return error;
+  return new KafkaError(
+    "UNSUPPORTED_VERSION",
+    `This cluster does not offer share groups. ${error.detail ?? ""} All its brokers need brokerkit 0.6 or Apache Kafka 4.2, and "kafka-features describe" must show share.version at level 1.`
+  );
+}
+function askShareCoordinator(cluster, what, groupId, options, ask) {
+  return askCoordinator2(cluster, what, ["group", groupId], options, ask).catch((error) => {
+    throw withShareAdvice(error);
+  });
+}
+function named(topics) {
+  return topics.map(({ name, partitions }) => ({ topicName: name, partitions }));
+}
+function resultOf(answer) {
+  const error = errorOf(answer);
+  if (error?.retriable && error.error !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
+  return error ? { error } : {};
+}
+
 // client/admin/tokens.ts
 init_node_20();
 
@@ -12708,14 +12970,14 @@ var RenewDelegationToken = defineApi({
 // client/admin/tokens.ts
 var FIRST_VERSION_WITH_OWNER = 3;
 function createToken(cluster, { owner, renewers = [], maxLifetimeMs = -1 }, options = {}) {
-  const named = owner === void 0 ? void 0 : toWire(owner);
+  const named2 = owner === void 0 ? void 0 : toWire(owner);
   const request = {
-    ownerPrincipalType: named?.principalType ?? null,
-    ownerPrincipalName: named?.principalName ?? null,
+    ownerPrincipalType: named2?.principalType ?? null,
+    ownerPrincipalName: named2?.principalName ?? null,
     renewers: renewers.map(toWire),
     maxLifetimeMs
   };
-  const minVersion = named ? FIRST_VERSION_WITH_OWNER : 0;
+  const minVersion = named2 ? FIRST_VERSION_WITH_OWNER : 0;
   return askAnyBroker(
     cluster,
     CreateDelegationToken,
@@ -13406,6 +13668,7 @@ init_errors();
   alterQuotas,
   alterReassignments,
   alterReplicaLogDirs,
+  alterShareGroupOffsets,
   brokerWithId,
   clusterOptionsOf,
   consumerOptionsOf,
@@ -13418,6 +13681,7 @@ init_errors();
   deleteGroup,
   deleteGroupOffsets,
   deleteRecords,
+  deleteShareGroupOffsets,
   deleteTopics,
   describeAcls,
   describeClients,
@@ -13429,6 +13693,7 @@ init_errors();
   describeProducers,
   describeQuorum,
   describeQuotas,
+  describeShareGroup,
   describeTokens,
   describeTopics,
   describeTransaction,
@@ -13445,6 +13710,7 @@ init_errors();
   listGroups,
   listOffsets,
   listReassignments,
+  listShareGroupOffsets,
   listTopics,
   listTransactions,
   partitionOfKey,

@@ -4,15 +4,24 @@
  */
 import { ConsumerGroupDescribe } from '../../common/protocol/apis/consumer-group-describe.ts'
 import { DescribeGroups } from '../../common/protocol/apis/describe-groups.ts'
+import { DescribeShareGroupOffsets } from '../../common/protocol/apis/describe-share-group-offsets.ts'
 import { OffsetFetch } from '../../common/protocol/apis/offset-fetch.ts'
+import { ShareGroupDescribe } from '../../common/protocol/apis/share-group-describe.ts'
 import type { DecodedResponse } from '../../common/protocol/schema.ts'
 import { atOnce } from '../../common/runtime/at-once.ts'
 import type { Connection } from '../connection.ts'
 import { type GroupMember, readAssignment } from './groups.ts'
+import type { PartitionResult } from './leaders.ts'
+import { type ShareGroupOffset, shareMembersOf, shareOffsetsOf } from './share-groups.ts'
 
 type Coordinator = Pick<Connection, 'request' | 'versions'>
 
 export type FetchedOffsets = Pick<DecodedResponse<typeof OffsetFetch>, 'topics' | 'errorCode'>
+
+export interface FetchedShareOffsets {
+  readonly errorCode: number
+  readonly offsets: readonly PartitionResult<ShareGroupOffset>[]
+}
 
 export interface FoundMembers {
   readonly errorCode: number
@@ -106,5 +115,44 @@ export async function describeConsumerGroups(
         })),
       },
     ]),
+  )
+}
+
+/** For share groups (KIP-932). Their members have no instance id. */
+export async function describeShareGroups(
+  coordinator: Coordinator,
+  groupIds: readonly string[],
+): Promise<Map<string, FoundMembers>> {
+  if (groupIds.length === 0) return new Map()
+  const request = { groupIds, includeAuthorizedOperations: false }
+  const { groups } = await coordinator.request(ShareGroupDescribe, request)
+  return new Map(
+    groups.map((group) => [
+      group.groupId,
+      {
+        errorCode: group.errorCode,
+        state: group.groupState,
+        members: shareMembersOf(group).map(({ memberId, clientId, host, assignment }) => ({
+          memberId,
+          instanceId: null,
+          clientId,
+          host,
+          assignment,
+        })),
+      },
+    ]),
+  )
+}
+
+/** The start offsets and the lag of all partitions that the share groups know. */
+export async function fetchOffsetsOfShareGroups(
+  coordinator: Coordinator,
+  groupIds: readonly string[],
+): Promise<Map<string, FetchedShareOffsets>> {
+  if (groupIds.length === 0) return new Map()
+  const request = { groups: groupIds.map((groupId) => ({ groupId, topics: null })) }
+  const { groups } = await coordinator.request(DescribeShareGroupOffsets, request)
+  return new Map(
+    groups.map((group) => [group.groupId, { errorCode: group.errorCode, offsets: shareOffsetsOf(group) }]),
   )
 }

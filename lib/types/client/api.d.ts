@@ -34,6 +34,7 @@ export { describeQuorum, addVoter, removeVoter, type Voter, type QuorumMember, t
 export { ANY_NAME, describeQuotas, alterQuotas, type QuotaEntityType, type QuotaEntity, type QuotaFilter, type Quota, } from './admin/quotas.js';
 export { listReassignments, alterReassignments, type Reassignment } from './admin/reassignments.js';
 export { deleteRecords, type RecordsToDelete } from './admin/records.js';
+export { describeShareGroup, listShareGroupOffsets, alterShareGroupOffsets, deleteShareGroupOffsets, type ShareGroupDescription, type ShareGroupMember, type ShareGroupOffset, } from './admin/share-groups.js';
 export { createToken, describeTokens, renewToken, expireToken, type DelegationToken, type NewToken, } from './admin/tokens.js';
 export { createTopics, createPartitions, deleteTopics, type NewTopic, type MorePartitions, type TopicResult, } from './admin/topic-changes.js';
 export { listTopics, describeTopics, type TopicListing, type TopicDescription, type PartitionDescription, } from './admin/topics.js';
