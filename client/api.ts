@@ -32,6 +32,9 @@ export {
   roundRobinAssignor,
 } from './consumer/group/assignors.ts'
 
+export { Reject, ShareConsumer, shareConsumerOptionsOf } from './share/share-consumer.ts'
+export type * from './share/share-consumer.ts'
+
 export { transform, type Transformer, type TransformOptions } from './transform.ts'
 
 export type { PartitionResult } from './admin/leaders.ts'

@@ -2793,7 +2793,9 @@ __export(stdin_exports, {
   NoPositionError: () => NoPositionError,
   Producer: () => Producer,
   RESOURCE_TYPES: () => RESOURCE_TYPES,
+  Reject: () => Reject,
   STOP_TIMEOUT_MS: () => STOP_TIMEOUT_MS,
+  ShareConsumer: () => ShareConsumer,
   TlsError: () => TlsError,
   abortTransaction: () => abortTransaction,
   addVoter: () => addVoter,
@@ -2858,6 +2860,7 @@ __export(stdin_exports, {
   roundRobin: () => roundRobin,
   roundRobinAssignor: () => roundRobinAssignor,
   salted: () => salted,
+  shareConsumerOptionsOf: () => shareConsumerOptionsOf,
   shortened: () => shortened,
   transform: () => transform,
   unregisterBroker: () => unregisterBroker,
@@ -11175,12 +11178,1608 @@ function checkOffset(partition, offset) {
     );
 }
 
-// client/transform.ts
+// client/share/share-consumer.ts
+init_node_20();
+init_errors();
+
+// client/share/fetcher.ts
 init_node_20();
 var import_promises10 = __toESM(require_promises(), 1);
 init_errors();
+
+// common/share-groups.ts
+init_node_20();
+var ACKNOWLEDGE = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 };
+var ACQUIRE_MODES = { batch_optimized: 0, record_limit: 1 };
+var OPEN_SESSION = 0;
+var CLOSE_SESSION = -1;
+
+// client/share/fetch-plan.ts
+init_node_20();
+var PROBE_MS = 50;
+var SHORT_WAIT_MS = 100;
+var OVERDUE_MS3 = 1e3;
+function planFetches(sources, canFetch, { wanted, maxWaitMs, nowMs: nowMs2 }) {
+  const hasRecords = (source) => source.emptyFetches === 0;
+  const isFlowing = sources.some(hasRecords);
+  const dueMsOf = ({ emptyFetches, fetchedAtMs, pausedUntilMs }) => Math.max(pausedUntilMs, isFlowing ? fetchedAtMs + Math.min(PROBE_MS, 2 ** emptyFetches - 1) : 0);
+  const waitMsOf = ({ locks }) => {
+    if (isFlowing || locks.hasUnsent) return 0;
+    if (locks.isEmpty && (sources.length === 1 || wanted >= 2 * sources.length)) return maxWaitMs;
+    return Math.min(maxWaitMs, Math.ceil(SHORT_WAIT_MS * Math.min(1, wanted / sources.length)));
+  };
+  let free = wanted;
+  for (const { request } of sources)
+    if (request && nowMs2 < request.dueMs + OVERDUE_MS3) free -= request.maxRecords;
+  const idle = free > 0 ? sources.filter((source) => source.request === void 0 && canFetch(source)) : [];
+  const due = idle.filter((source) => dueMsOf(source) <= nowMs2).sort((a, b) => a.fetchedAtMs - b.fetchedAtMs);
+  const chosen = due.slice(0, Math.max(0, free));
+  const sharing = sources.length === 1 ? chosen : chosen.filter(hasRecords);
+  const rest = free - chosen.length;
+  const fetches = /* @__PURE__ */ new Map();
+  for (const source of chosen) {
+    const index = sharing.indexOf(source);
+    const more = index < 0 ? 0 : Math.ceil((rest - index) / sharing.length);
+    fetches.set(source, { maxRecords: 1 + more, maxWaitMs: waitMsOf(source) });
+  }
+  return { fetches, nextMs: Math.min(...idle.map(dueMsOf).filter((dueMs) => dueMs > nowMs2)) };
+}
+
+// client/share/member.ts
+init_node_20();
+
+// common/protocol/apis/share-group-heartbeat.ts
+init_node_20();
+init_schema();
+var ShareGroupHeartbeat = defineApi({
+  key: 76,
+  name: "ShareGroupHeartbeat",
+  versions: "1",
+  flexible: "0+",
+  request: {
+    groupId: t.string,
+    memberId: t.string,
+    memberEpoch: t.int32,
+    rackId: t.string.nullable().default(null),
+    subscribedTopicNames: t.array(t.string).nullable().default(null)
+  },
+  response: {
+    throttleTimeMs: t.int32,
+    errorCode: t.int16,
+    errorMessage: t.string.nullable().default(null),
+    memberId: t.string.nullable().default(null),
+    memberEpoch: t.int32,
+    heartbeatIntervalMs: t.int32,
+    assignment: t.struct({
+      topicPartitions: t.array({
+        topicId: t.uuid,
+        partitions: t.array(t.int32)
+      })
+    }).nullable().default(null)
+  }
+});
+
+// client/share/member.ts
+init_errors();
+
+// client/admin/share-groups.ts
+init_node_20();
+
+// common/protocol/apis/alter-share-group-offsets.ts
+init_node_20();
+init_schema();
+var AlterShareGroupOffsets = defineApi({
+  key: 91,
+  name: "AlterShareGroupOffsets",
+  versions: "0",
+  flexible: "0+",
+  request: {
+    groupId: t.string,
+    topics: t.array({
+      topicName: t.string,
+      partitions: t.array({
+        partitionIndex: t.int32,
+        startOffset: t.int64
+      })
+    })
+  },
+  response: {
+    throttleTimeMs: t.int32,
+    errorCode: t.int16,
+    errorMessage: t.string.nullable().default(null),
+    responses: t.array({
+      topicName: t.string,
+      topicId: t.uuid,
+      partitions: t.array({
+        partitionIndex: t.int32,
+        errorCode: t.int16,
+        errorMessage: t.string.nullable().default(null)
+      })
+    })
+  }
+});
+
+// common/protocol/apis/delete-share-group-offsets.ts
+init_node_20();
+init_schema();
+var DeleteShareGroupOffsets = defineApi({
+  key: 92,
+  name: "DeleteShareGroupOffsets",
+  versions: "0",
+  flexible: "0+",
+  request: {
+    groupId: t.string,
+    topics: t.array({
+      topicName: t.string
+    })
+  },
+  response: {
+    throttleTimeMs: t.int32,
+    errorCode: t.int16,
+    errorMessage: t.string.nullable().default(null),
+    responses: t.array({
+      topicName: t.string,
+      topicId: t.uuid,
+      errorCode: t.int16,
+      errorMessage: t.string.nullable().default(null)
+    })
+  }
+});
+
+// common/protocol/apis/describe-share-group-offsets.ts
+init_node_20();
+init_schema();
+var DescribeShareGroupOffsets = defineApi({
+  key: 90,
+  name: "DescribeShareGroupOffsets",
+  versions: "0-1",
+  flexible: "0+",
+  request: {
+    groups: t.array({
+      groupId: t.string,
+      topics: t.array({
+        topicName: t.string,
+        partitions: t.array(t.int32)
+      }).nullable()
+    })
+  },
+  response: {
+    throttleTimeMs: t.int32,
+    groups: t.array({
+      groupId: t.string,
+      topics: t.array({
+        topicName: t.string,
+        topicId: t.uuid,
+        partitions: t.array({
+          partitionIndex: t.int32,
+          startOffset: t.int64,
+          leaderEpoch: t.int32,
+          lag: t.int64.versions("1+").default(-1),
+          errorCode: t.int16,
+          errorMessage: t.string.nullable().default(null),
+          /** How often the record at the start offset has been delivered without success. */
+          failedDeliveries: t.int16.default(0).tagged(1e3),
+          /** That record holds back all records beyond share.partition.max.record.locks, and there are such records. */
+          isWindowFull: t.boolean.default(false).tagged(1001),
+          /** Records whose dead letter is not written yet. They are part of the lag. */
+          pendingDeadLetters: t.int32.default(0).tagged(1002),
+          /** Why the last attempt to write them failed. Empty if it did not. */
+          deadLetterError: t.string.default("").tagged(1003),
+          /** The next three count from the last reset of the offset. Records that became dead letters. */
+          deadLetters: t.int64.default(0).tagged(1004),
+          /** Records that were rejected or reached the delivery limit in a group without a dead-letter topic. */
+          discarded: t.int64.default(0).tagged(1005),
+          /** Offsets that retention or DeleteRecords removed before the group was done with them. */
+          expired: t.int64.default(0).tagged(1006)
+        })
+      }),
+      errorCode: t.int16,
+      errorMessage: t.string.nullable().default(null)
+    })
+  }
+});
+
+// common/protocol/apis/share-group-describe.ts
+init_node_20();
+init_schema();
+var ShareGroupDescribe = defineApi({
+  key: 77,
+  name: "ShareGroupDescribe",
+  versions: "1",
+  flexible: "0+",
+  request: {
+    groupIds: t.array(t.string),
+    includeAuthorizedOperations: t.boolean
+  },
+  response: {
+    throttleTimeMs: t.int32,
+    groups: t.array({
+      errorCode: t.int16,
+      errorMessage: t.string.nullable().default(null),
+      groupId: t.string,
+      groupState: t.string,
+      groupEpoch: t.int32,
+      assignmentEpoch: t.int32,
+      assignorName: t.string,
+      members: t.array({
+        memberId: t.string,
+        rackId: t.string.nullable().default(null),
+        memberEpoch: t.int32,
+        clientId: t.string,
+        clientHost: t.string,
+        subscribedTopicNames: t.array(t.string),
+        assignment: t.struct({
+          topicPartitions: t.array({
+            topicId: t.uuid,
+            topicName: t.string,
+            partitions: t.array(t.int32)
+          })
+        })
+      }),
+      authorizedOperations: t.int32.default(-2147483648)
+    })
+  }
+});
+
+// client/admin/share-groups.ts
+init_errors();
+function describeShareGroup(cluster, groupId, options = {}) {
+  return askShareCoordinator(cluster, "ShareGroupDescribe", groupId, options, async (coordinator) => {
+    const request = { groupIds: [groupId], includeAuthorizedOperations: false };
+    const group = checked((await coordinator.request(ShareGroupDescribe, request)).groups[0]);
+    return {
+      groupId,
+      type: "Share",
+      protocolType: "share",
+      state: group.groupState,
+      assignor: group.assignorName,
+      groupEpoch: group.groupEpoch,
+      targetAssignmentEpoch: group.assignmentEpoch,
+      members: shareMembersOf(group),
+      coordinator: { nodeId: await nodeIdOf(cluster, coordinator), ...coordinator.address }
+    };
+  });
+}
+function shareMembersOf({ members }) {
+  return members.map((member) => ({
+    memberId: member.memberId,
+    clientId: member.clientId,
+    host: member.clientHost,
+    epoch: member.memberEpoch,
+    topics: member.subscribedTopicNames,
+    assignment: member.assignment.topicPartitions.flatMap(
+      ({ topicName: topic, partitions }) => partitions.map((partition) => ({ topic, partition }))
+    )
+  }));
+}
+function listShareGroupOffsets(cluster, groupId, partitions, options = {}) {
+  const topics = partitions ? named(byTopic(partitions, ({ partition }) => partition)) : null;
+  return askShareCoordinator(cluster, "DescribeShareGroupOffsets", groupId, options, async (coordinator) => {
+    const response = await coordinator.request(DescribeShareGroupOffsets, { groups: [{ groupId, topics }] });
+    return shareOffsetsOf(checked(response.groups[0]));
+  });
+}
+function shareOffsetsOf({ topics }) {
+  const known = (value) => value < 0 ? null : value;
+  return topics.flatMap(
+    ({ topicName: topic, partitions }) => partitions.map((answer) => {
+      const [place, error] = [{ topic, partition: answer.partitionIndex }, errorOf(answer)];
+      if (error !== void 0) return { ...place, error };
+      return {
+        ...place,
+        startOffset: known(answer.startOffset),
+        leaderEpoch: known(answer.leaderEpoch),
+        lag: known(answer.lag),
+        failedDeliveries: answer.failedDeliveries,
+        isWindowFull: answer.isWindowFull,
+        pendingDeadLetters: answer.pendingDeadLetters,
+        deadLetterError: answer.deadLetterError || null,
+        deadLetters: answer.deadLetters,
+        discarded: answer.discarded,
+        expired: answer.expired
+      };
+    })
+  );
+}
+function alterShareGroupOffsets(cluster, groupId, offsets, options = {}) {
+  const topics = named(
+    byTopic(offsets, ({ partition, startOffset }) => ({ partitionIndex: partition, startOffset }))
+  );
+  return askShareCoordinator(cluster, "AlterShareGroupOffsets", groupId, options, async (coordinator) => {
+    const { responses } = checked(await coordinator.request(AlterShareGroupOffsets, { groupId, topics }));
+    return responses.flatMap(
+      ({ topicName: topic, partitions }) => partitions.map((answer) => ({ topic, partition: answer.partitionIndex, ...resultOf(answer) }))
+    );
+  });
+}
+function deleteShareGroupOffsets(cluster, groupId, topics, options = {}) {
+  const request = { groupId, topics: topics.map((topicName) => ({ topicName })) };
+  return askShareCoordinator(cluster, "DeleteShareGroupOffsets", groupId, options, async (coordinator) => {
+    const { responses } = checked(await coordinator.request(DeleteShareGroupOffsets, request));
+    return responses.map((answer) => ({ topic: answer.topicName, ...resultOf(answer) }));
+  });
+}
+function withShareAdvice(error) {
+  if (!(error instanceof KafkaError && error.error === "UNSUPPORTED_VERSION")) return error;
+  return new KafkaError(
+    "UNSUPPORTED_VERSION",
+    `This cluster does not offer share groups. ${error.detail ?? ""} All its brokers need brokerkit 0.6 or Apache Kafka 4.2, and "kafka-features describe" must show share.version at level 1.`
+  );
+}
+function askShareCoordinator(cluster, what, groupId, options, ask) {
+  return askCoordinator2(cluster, what, ["group", groupId], options, ask).catch((error) => {
+    throw withShareAdvice(error);
+  });
+}
+function named(topics) {
+  return topics.map(({ name, partitions }) => ({ topicName: name, partitions }));
+}
+function resultOf(answer) {
+  const error = errorOf(answer);
+  if (error?.retriable && error.error !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
+  return error ? { error } : {};
+}
+
+// client/share/member.ts
+var JOINING2 = 0;
+var LEAVING2 = -1;
+var FIRST_INTERVAL_MS2 = 50;
+var HEARTBEAT_TIMEOUT_MS2 = 15e3;
+var LEAVE_TIMEOUT_MS2 = 3e3;
+var ShareMember = class {
+  id = Buffer.from(crypto.getRandomValues(new Uint8Array(16))).toString("base64url");
+  assignment = [];
+  #background;
+  #onAssignment;
+  #bell = new Bell();
+  #topics = [];
+  #epoch = JOINING2;
+  #pauseMs = FIRST_INTERVAL_MS2;
+  #heartbeats;
+  constructor(background, onAssignment) {
+    this.#background = background;
+    this.#onAssignment = onAssignment;
+    background.signal.addEventListener("abort", this.#bell.ring);
+  }
+  /** Joins the group, or changes the subscription. */
+  join(topics) {
+    if (topics === this.#topics) return;
+    this.#topics = topics;
+    this.#pauseMs = FIRST_INTERVAL_MS2;
+    if (this.#heartbeats === void 0) this.#heartbeats = this.#run();
+    else this.#bell.ring();
+  }
+  /** Never rejects. The member may join again. */
+  async leave() {
+    this.#topics = [];
+    this.#assign([]);
+    this.#bell.ring();
+    await this.#heartbeats;
+  }
+  async #run() {
+    const { cluster, signal } = this.#background;
+    const isWanted = () => this.#topics.length > 0 && !signal.aborted;
+    do {
+      for (let failures = 0; isWanted(); ) {
+        try {
+          await this.#bell.wait(await this.#heartbeat());
+          failures = 0;
+        } catch (error) {
+          this.#onFailure(error);
+          await this.#background.backOff(failures += 1);
+        }
+      }
+      if (this.#epoch !== JOINING2)
+        await cluster.retry("Leaving the group", () => this.#send(LEAVING2, null), {
+          timeoutMs: LEAVE_TIMEOUT_MS2,
+          signal
+        }).catch(() => {
+        });
+      this.#epoch = JOINING2;
+    } while (isWanted());
+    this.#heartbeats = void 0;
+  }
+  /** Returns the time until the next one. It always names the topics, so each response has the assignment. */
+  async #heartbeat() {
+    const { memberEpoch, assignment, heartbeatIntervalMs } = await this.#send(this.#epoch, this.#topics);
+    this.#epoch = memberEpoch;
+    if (assignment !== null && this.#topics.length > 0) this.#assign(assignment.topicPartitions);
+    if (this.assignment.length >= this.#topics.length) return heartbeatIntervalMs;
+    return this.#pauseMs = Math.min(1.5 * this.#pauseMs, heartbeatIntervalMs);
+  }
+  #send(memberEpoch, subscribedTopicNames) {
+    const groupId = this.#background.settings.groupId;
+    const request = { groupId, memberId: this.id, memberEpoch, subscribedTopicNames };
+    return askCoordinator(this.#background, "group", async (connection) => {
+      try {
+        return checked(
+          await connection.request(ShareGroupHeartbeat, request, { timeoutMs: HEARTBEAT_TIMEOUT_MS2 })
+        );
+      } catch (error) {
+        if (isOneOf(error, "UNSUPPORTED_VERSION")) connection.close(error);
+        throw error;
+      }
+    });
+  }
+  #onFailure(error) {
+    const isUnknownGroup = isOneOf(error, "GROUP_ID_NOT_FOUND");
+    if (isOneOf(error, "UNKNOWN_MEMBER_ID", "FENCED_MEMBER_EPOCH") || isUnknownGroup && this.#epoch !== JOINING2) {
+      this.#epoch = JOINING2;
+      this.#pauseMs = FIRST_INTERVAL_MS2;
+      this.#assign([]);
+    } else if (isUnknownGroup) {
+      const problem = `The id ${this.#background.settings.groupId} belongs to a group that is not a share group. Choose another groupId.`;
+      this.#background.fail(new KafkaError("GROUP_ID_NOT_FOUND", problem));
+    } else this.#background.report(withShareAdvice(error));
+  }
+  #assign(assignment) {
+    this.assignment = assignment;
+    this.#onAssignment();
+  }
+};
+
+// client/share/session.ts
+init_node_20();
+
+// common/protocol/apis/share-acknowledge.ts
+init_node_20();
+init_schema();
+var ShareAcknowledge = defineApi({
+  key: 79,
+  name: "ShareAcknowledge",
+  versions: "1-2",
+  flexible: "0+",
+  request: {
+    groupId: t.string.nullable().default(null),
+    memberId: t.string.nullable(),
+    shareSessionEpoch: t.int32,
+    isRenewAck: t.boolean.versions("2+").default(false),
+    topics: t.array({
+      topicId: t.uuid,
+      partitions: t.array({
+        partitionIndex: t.int32,
+        acknowledgementBatches: t.array({
+          firstOffset: t.int64,
+          lastOffset: t.int64,
+          acknowledgeTypes: t.array(t.int8)
+        })
+      })
+    })
+  },
+  response: {
+    throttleTimeMs: t.int32,
+    errorCode: t.int16,
+    errorMessage: t.string.nullable().default(null),
+    acquisitionLockTimeoutMs: t.int32.versions("2+"),
+    responses: t.array({
+      topicId: t.uuid,
+      partitions: t.array({
+        partitionIndex: t.int32,
+        errorCode: t.int16,
+        errorMessage: t.string.nullable().default(null),
+        currentLeader: t.struct({
+          leaderId: t.int32,
+          leaderEpoch: t.int32
+        })
+      })
+    }),
+    nodeEndpoints: t.array({
+      nodeId: t.int32,
+      host: t.string,
+      port: t.int32,
+      rack: t.string.nullable().default(null)
+    })
+  }
+});
+
+// common/protocol/apis/share-fetch.ts
+init_node_20();
+init_schema();
+var ShareFetch = defineApi({
+  key: 78,
+  name: "ShareFetch",
+  versions: "1-2",
+  flexible: "0+",
+  request: {
+    groupId: t.string.nullable().default(null),
+    memberId: t.string.nullable(),
+    shareSessionEpoch: t.int32,
+    maxWaitMs: t.int32,
+    minBytes: t.int32,
+    maxBytes: t.int32.default(2147483647),
+    maxRecords: t.int32,
+    batchSize: t.int32,
+    shareAcquireMode: t.int8.versions("2+").default(0),
+    isRenewAck: t.boolean.versions("2+").default(false),
+    topics: t.array({
+      topicId: t.uuid,
+      partitions: t.array({
+        partitionIndex: t.int32,
+        acknowledgementBatches: t.array({
+          firstOffset: t.int64,
+          lastOffset: t.int64,
+          acknowledgeTypes: t.array(t.int8)
+        })
+      })
+    }),
+    forgottenTopicsData: t.array({
+      topicId: t.uuid,
+      partitions: t.array(t.int32)
+    })
+  },
+  response: {
+    throttleTimeMs: t.int32,
+    errorCode: t.int16,
+    errorMessage: t.string.nullable().default(null),
+    acquisitionLockTimeoutMs: t.int32,
+    responses: t.array({
+      topicId: t.uuid,
+      partitions: t.array({
+        partitionIndex: t.int32,
+        errorCode: t.int16,
+        errorMessage: t.string.nullable().default(null),
+        acknowledgeErrorCode: t.int16,
+        acknowledgeErrorMessage: t.string.nullable().default(null),
+        currentLeader: t.struct({
+          leaderId: t.int32,
+          leaderEpoch: t.int32
+        }),
+        records: t.records,
+        acquiredRecords: t.array({
+          firstOffset: t.int64,
+          lastOffset: t.int64,
+          deliveryCount: t.int16
+        })
+      })
+    }),
+    nodeEndpoints: t.array({
+      nodeId: t.int32,
+      host: t.string,
+      port: t.int32,
+      rack: t.string.nullable().default(null)
+    })
+  }
+});
+
+// client/share/session.ts
+init_errors();
+
+// client/share/acquired.ts
+init_node_20();
+init_errors();
+var NO_HEADERS3 = Object.freeze([]);
+function readAcquired(partition, bytes, acquired, settings) {
+  const result = { records: [], gaps: [], unreadable: [] };
+  const ranges = acquired.toSorted((a, b) => a.firstOffset - b.firstOffset);
+  let index = 0;
+  let next = ranges[0]?.firstOffset ?? Infinity;
+  const firstFrom = (offset) => offset <= ranges[index].lastOffset ? offset : ranges[++index]?.firstOffset ?? Infinity;
+  const skipTo = (end, why) => {
+    while (next < end) {
+      const range = { firstOffset: next, lastOffset: Math.min(end - 1, ranges[index].lastOffset) };
+      if (why === void 0) result.gaps.push(range);
+      else result.unreadable.push({ ...range, why });
+      next = firstFrom(range.lastOffset + 1);
+    }
+  };
+  const read2 = (batch) => {
+    if (settings.checkCrcs && !batch.isIntact())
+      throw new KafkaError("CORRUPT_MESSAGE", "its checksum is wrong");
+    if (batch.isControl || batch.recordCount === 0) return;
+    const { baseOffset, lastOffset } = batch;
+    const cursor2 = recordsOf(batch, settings.maxDecompressedBytes);
+    while (next <= lastOffset && cursor2.next()) {
+      const offset = baseOffset + cursor2.offsetDelta;
+      skipTo(offset);
+      if (offset < next) continue;
+      result.records.push(recordOf(partition, batch, cursor2, offset, ranges[index].deliveryCount));
+      next = firstFrom(offset + 1);
+    }
+  };
+  let whyMissing = "the response lacks it";
+  try {
+    for (const batch of bytes === null ? [] : eachBatch(bytes)) {
+      skipTo(batch.baseOffset);
+      try {
+        if (next <= batch.lastOffset) read2(batch);
+        skipTo(batch.lastOffset + 1);
+      } catch (error) {
+        skipTo(batch.lastOffset + 1, textOf3(error));
+      }
+    }
+  } catch (error) {
+    whyMissing = textOf3(error);
+  }
+  skipTo(Infinity, whyMissing);
+  return result;
+}
+function textOf3(error) {
+  return error instanceof KafkaError ? error.text : String(error);
+}
+function recordOf({ topic, partition }, batch, cursor2, offset, deliveryCount) {
+  const { timestampType } = batch;
+  return {
+    topic,
+    partition,
+    offset,
+    timestamp: timestampType === "CreateTime" ? batch.baseTimestamp + cursor2.timestampDelta : batch.maxTimestamp,
+    timestampType,
+    leaderEpoch: batch.leaderEpoch,
+    key: cursor2.key ?? null,
+    value: cursor2.value ?? null,
+    headers: cursor2.headerCount === 0 ? NO_HEADERS3 : cursor2.headers().map(({ key, value }) => ({ key: key.toString(), value: value ?? null })),
+    deliveryCount
+  };
+}
+
+// client/share/locks.ts
+init_node_20();
+init_errors();
+var RENEW_AFTER2 = 1 / 3;
+var EXPIRED = new KafkaError(
+  "INVALID_RECORD_STATE",
+  "The lock has run out. Finish or renew records sooner, or raise the group's share.record.lock.duration.ms."
+);
+var Locks = class {
+  #events;
+  /** A lock leaves when it is lost, or when its last acknowledgement is sent. */
+  #held = /* @__PURE__ */ new Set();
+  #unsent = /* @__PURE__ */ new Set();
+  /** Refused together with locks of another grant. A broker refuses all of a partition's acknowledgements if one is wrong. */
+  #suspects = /* @__PURE__ */ new WeakSet();
+  constructor(events2) {
+    this.#events = events2;
+  }
+  get isEmpty() {
+    return this.#held.size === 0;
+  }
+  get hasUnsent() {
+    return this.#unsent.size > 0;
+  }
+  add(grant, { firstOffset, lastOffset }, record, nowMs2, durationMs2) {
+    const lock = {
+      grant,
+      firstOffset,
+      lastOffset,
+      record,
+      endsMs: nowMs2 + durationMs2,
+      renewAtMs: nowMs2 + durationMs2 * RENEW_AFTER2,
+      type: void 0,
+      loss: void 0,
+      onLoss: void 0
+    };
+    this.#held.add(lock);
+    return lock;
+  }
+  /** A lost lock is never acknowledged, because the member may hold a later delivery of the same offset. */
+  acknowledge(lock, type) {
+    if (lock.loss !== void 0) {
+      if (type !== ACKNOWLEDGE.renew) this.#events.onSettled(lock.grant.partition, [lock], lock.loss);
+      return;
+    }
+    lock.type = type;
+    lock.renewAtMs = Infinity;
+    this.#unsent.add(lock);
+  }
+  /** What the next request should carry. Renewals go first and alone, because a group may forbid them. */
+  next() {
+    const unsent = [...this.#unsent];
+    const renewals = unsent.filter(({ type }) => type === ACKNOWLEDGE.renew);
+    const byPartition = groupBy(renewals.length > 0 ? renewals : unsent, ({ grant }) => grant.partition);
+    for (const [partition, locks] of byPartition) {
+      const suspect = locks.find(({ grant }) => this.#suspects.has(grant))?.grant;
+      const chosen = suspect ? locks.filter(({ grant }) => grant === suspect) : locks;
+      byPartition.set(
+        partition,
+        chosen.sort((a, b) => a.firstOffset - b.firstOffset)
+      );
+    }
+    return { isRenewal: renewals.length > 0, byPartition };
+  }
+  sent({ isRenewal, byPartition }) {
+    for (const locks of byPartition.values())
+      for (const lock of locks) {
+        this.#unsent.delete(lock);
+        if (!isRenewal) this.#held.delete(lock);
+      }
+  }
+  /** Takes the broker's answer about one partition of `sending`. */
+  answered({ isRenewal, byPartition }, partition, error, nowMs2, durationMs2) {
+    const locks = byPartition.get(partition).filter(({ loss }) => loss === void 0);
+    const isRefused = error?.error === "INVALID_RECORD_STATE";
+    if (error === void 0 && !isRenewal) this.#events.onSettled(partition, locks);
+    else if (error === void 0)
+      for (const lock of locks) {
+        lock.endsMs = nowMs2 + durationMs2;
+        lock.renewAtMs = nowMs2 + durationMs2 * RENEW_AFTER2;
+      }
+    else if (isRefused && isRenewal && /renew/i.test(error.text)) this.#events.onRenewalRefused(error);
+    else if (isRefused && locks.some(({ grant }) => grant !== locks[0].grant))
+      for (const lock of locks) {
+        this.#suspects.add(lock.grant);
+        this.#held.add(lock);
+        this.#unsent.add(lock);
+      }
+    else this.#lose(locks, error);
+  }
+  expire(nowMs2) {
+    this.loseIf(({ endsMs }) => endsMs <= nowMs2, EXPIRED);
+  }
+  /** The broker gives out these offsets again, so the earlier locks on them have ended. */
+  replace(partition, ranges) {
+    const isReplaced = (lock) => lock.grant.partition === partition && ranges.some((range) => range.firstOffset <= lock.lastOffset && lock.firstOffset <= range.lastOffset);
+    this.loseIf(isReplaced, EXPIRED);
+  }
+  loseIf(isLost, error) {
+    this.#lose([...this.#held].filter(isLost), error);
+  }
+  #lose(lost, error) {
+    for (const lock of lost) {
+      this.#held.delete(lock);
+      this.#unsent.delete(lock);
+      lock.loss = error;
+    }
+    for (const [partition, locks] of groupBy(lost, ({ grant }) => grant.partition)) {
+      this.#events.onLost(partition, locks, error);
+      const finished = locks.filter(({ type }) => type !== void 0 && type !== ACKNOWLEDGE.renew);
+      this.#events.onSettled(partition, finished, error);
+    }
+    for (const lock of lost) lock.onLoss?.(error);
+  }
+};
+function batchesOf(locks = []) {
+  const batches = [];
+  for (const { firstOffset, lastOffset, type } of locks) {
+    const last = batches.at(-1);
+    if (last?.lastOffset === firstOffset - 1 && last.acknowledgeTypes[0] === type)
+      last.lastOffset = lastOffset;
+    else batches.push({ firstOffset, lastOffset, acknowledgeTypes: [type] });
+  }
+  return batches;
+}
+
+// client/share/session.ts
+var VERSION2 = { minVersion: 2 };
+var MAX_EPOCH2 = 2 ** 31 - 1;
+var FIRST_BACKOFF_MS = 20;
+var MAX_BACKOFF_MS4 = 200;
+var NO_ANSWER = new KafkaError("UNKNOWN_SERVER_ERROR", "The broker did not answer the acknowledgement.");
+var ShareSession = class {
+  locks;
+  /** The assigned partitions that this broker leads. */
+  partitions = [];
+  /** The request that is under way. */
+  request;
+  /** The fetches in a row that have brought nothing. */
+  emptyFetches = 0;
+  fetchedAtMs = 0;
+  /** No fetch before this time, after a failure or because of a quota. */
+  pausedUntilMs = 0;
+  #background;
+  #address;
+  #identity;
+  #events;
+  #connection;
+  #epoch = OPEN_SESSION;
+  /** The partitions that the broker has in the session. */
+  #told = [];
+  #failures = 0;
+  constructor(background, address, memberId, events2) {
+    this.#background = background;
+    this.#address = address;
+    this.#identity = { groupId: background.settings.groupId, memberId };
+    this.#events = events2;
+    this.locks = new Locks(events2);
+  }
+  get isOpen() {
+    return this.#epoch !== OPEN_SESSION;
+  }
+  /** Gives up the locks that have ended. */
+  check(nowMs2) {
+    if (this.request === void 0 && this.#connection?.isClosed)
+      this.#reset(
+        new KafkaError("NETWORK_EXCEPTION", `The connection to ${addressText(this.#address)} has closed.`)
+      );
+    this.locks.expire(nowMs2);
+  }
+  /** A fetch would add each partition that it names to the session, and cannot renew. */
+  canCarry({ isRenewal, byPartition }) {
+    return !isRenewal && [...byPartition.keys()].every((partition) => this.partitions.includes(partition));
+  }
+  /** Like `acknowledge` and `close`, it never rejects. */
+  async fetch(sending, { maxRecords, maxWaitMs, acquireMode }) {
+    const asked = this.partitions;
+    const forgotten = this.#told.filter((partition) => !asked.includes(partition));
+    this.#told = asked;
+    this.emptyFetches += 1;
+    await this.#exchange(sending, { maxRecords, maxWaitMs }, async (connection) => {
+      const request = {
+        ...this.#identity,
+        shareSessionEpoch: this.#epoch,
+        maxWaitMs,
+        minBytes: 1,
+        maxBytes: this.#background.settings.fetchMaxBytes,
+        maxRecords,
+        batchSize: maxRecords,
+        shareAcquireMode: ACQUIRE_MODES[acquireMode],
+        topics: topicsOf(asked, sending),
+        forgottenTopicsData: byTopicId(forgotten, ({ partition }) => partition)
+      };
+      const response = checked(
+        await connection.request(ShareFetch, request, { ...VERSION2, heldMs: maxWaitMs })
+      );
+      const answers = answersOf(asked, response.responses);
+      this.#settle(sending, response, (partition) => {
+        const answer = answers.get(partition);
+        return answer && { errorCode: answer.acknowledgeErrorCode, errorMessage: answer.acknowledgeErrorMessage };
+      });
+      let hasFailed = false;
+      for (const [partition, answer] of answers) {
+        const error = errorOf(answer);
+        if (error === void 0) this.#receive(partition, answer, response.acquisitionLockTimeoutMs);
+        else this.#refused(partition, error, answer.currentLeader, response.nodeEndpoints);
+        hasFailed ||= error !== void 0;
+      }
+      this.pausedUntilMs = performance.now() + response.throttleTimeMs;
+      if (hasFailed && this.emptyFetches > 0) this.#backOff();
+      else this.#failures = 0;
+    });
+    this.fetchedAtMs = performance.now();
+  }
+  acknowledge(sending, shareSessionEpoch = this.#epoch) {
+    const partitions = [...sending.byPartition.keys()];
+    return this.#exchange(sending, { maxRecords: 0, maxWaitMs: 0 }, async (connection) => {
+      const topics = topicsOf(partitions, sending);
+      const request = { ...this.#identity, shareSessionEpoch, isRenewAck: sending.isRenewal, topics };
+      const response = checked(await connection.request(ShareAcknowledge, request, VERSION2));
+      const answers = answersOf(partitions, response.responses);
+      this.#settle(sending, response, (partition) => answers.get(partition));
+    });
+  }
+  /** The broker releases the records that the member still has. */
+  async close() {
+    await this.acknowledge({ isRenewal: false, byPartition: /* @__PURE__ */ new Map() }, CLOSE_SESSION);
+    this.#reset(new KafkaError("SHARE_SESSION_NOT_FOUND", "The share session is closed."));
+  }
+  async #exchange(sending, { maxRecords, maxWaitMs }, send2) {
+    this.request = {
+      maxRecords,
+      dueMs: performance.now() + maxWaitMs,
+      acknowledges: sending.byPartition.size > 0
+    };
+    this.locks.sent(sending);
+    try {
+      await send2(this.#connection ??= this.#background.connection(this.#address, "fetch"));
+      this.#epoch = this.#epoch % MAX_EPOCH2 + 1;
+    } catch (thrown) {
+      const error = thrown instanceof KafkaError ? thrown : new KafkaError("UNKNOWN_SERVER_ERROR", String(thrown));
+      for (const partition of sending.byPartition.keys()) this.locks.answered(sending, partition, error, 0, 0);
+      this.#reset(error);
+      this.#backOff();
+      this.#events.onMoved();
+      if (!isOneOf(thrown, "UNKNOWN_SERVER_ERROR", "UNKNOWN_MEMBER_ID"))
+        this.#background.report(withShareAdvice(thrown));
+    } finally {
+      this.request = void 0;
+    }
+  }
+  #settle(sending, { acquisitionLockTimeoutMs }, outcomeOf) {
+    for (const partition of sending.byPartition.keys()) {
+      const outcome = outcomeOf(partition);
+      const error = outcome === void 0 ? NO_ANSWER : errorOf(outcome);
+      this.locks.answered(sending, partition, error, performance.now(), acquisitionLockTimeoutMs);
+      if (error?.retriable) this.#events.onMoved();
+    }
+  }
+  #receive(partition, { records: bytes, acquiredRecords }, lockMs) {
+    if (acquiredRecords.length === 0) return;
+    const { locks } = this;
+    const { records, gaps, unreadable } = readAcquired(
+      partition,
+      bytes,
+      acquiredRecords,
+      this.#background.settings
+    );
+    const [grant, nowMs2] = [{ holder: locks, partition }, performance.now()];
+    this.emptyFetches = 0;
+    locks.replace(partition, acquiredRecords);
+    for (const record of records) {
+      const range = { firstOffset: record.offset, lastOffset: record.offset };
+      this.#events.onRecord(locks.add(grant, range, record, nowMs2, lockMs));
+    }
+    for (const gap of gaps)
+      locks.acknowledge(locks.add(grant, gap, void 0, nowMs2, lockMs), ACKNOWLEDGE.gap);
+    for (const range of unreadable) {
+      locks.acknowledge(locks.add(grant, range, void 0, nowMs2, lockMs), ACKNOWLEDGE.release);
+      this.#background.warn(
+        `The batch with offsets ${range.firstOffset} to ${range.lastOffset} of ${partitionName(partition)} cannot be read: ${range.why}. These records are released, and count as failed deliveries.`
+      );
+    }
+  }
+  #refused(partition, error, { leaderId, leaderEpoch }, endpoints) {
+    if (!error.retriable && !isOneOf(error, "UNKNOWN_SERVER_ERROR", "FENCED_STATE_EPOCH"))
+      return this.#background.fail(topicError(error, partition.topic));
+    this.#background.cluster.settings.onRetry?.(error);
+    if (!isOneOf(error, "NOT_LEADER_OR_FOLLOWER", "FENCED_LEADER_EPOCH")) return this.#events.onMoved();
+    const loss = new KafkaError(error.error, "The partition has a new leader.");
+    this.locks.loseIf(({ grant }) => grant.partition === partition, loss);
+    const leader = endpoints.find(({ nodeId }) => nodeId === leaderId);
+    this.#events.onMoved(partition, leader && { ...leader, leaderEpoch });
+  }
+  #backOff() {
+    const pauseMs = Math.min(MAX_BACKOFF_MS4, FIRST_BACKOFF_MS * 2 ** this.#failures++);
+    this.pausedUntilMs = Math.max(
+      this.pausedUntilMs,
+      performance.now() + pauseMs * (0.8 + 0.4 * Math.random())
+    );
+  }
+  #reset(reason) {
+    this.#connection?.close(reason);
+    this.#connection = void 0;
+    this.#epoch = OPEN_SESSION;
+    this.#told = [];
+    this.locks.loseIf(() => true, reason);
+  }
+};
+function byTopicId(partitions, partOf) {
+  return Array.from(
+    groupBy(partitions, ({ topicId }) => topicId),
+    ([topicId, own]) => ({ topicId, partitions: own.map(partOf) })
+  );
+}
+function topicsOf(partitions, { byPartition }) {
+  return byTopicId(partitions, (one) => ({
+    partitionIndex: one.partition,
+    acknowledgementBatches: batchesOf(byPartition.get(one))
+  }));
+}
+function answersOf(asked, topics) {
+  const answers = /* @__PURE__ */ new Map();
+  for (const { topicId, partitions } of topics)
+    for (const answer of partitions) answers.set(`${topicId} ${answer.partitionIndex}`, answer);
+  return new Map(
+    asked.flatMap((one) => {
+      const answer = answers.get(`${one.topicId} ${one.partition}`);
+      return answer === void 0 ? [] : [[one, answer]];
+    })
+  );
+}
+
+// client/share/fetcher.ts
+var CHECK_MS2 = 100;
+var OVERDUE_MS4 = 1e3;
+var ShareFetcher = class {
+  member;
+  demand;
+  #background;
+  #onAcknowledged;
+  #watch;
+  #bell = new Bell();
+  /** By address. */
+  #sessions = /* @__PURE__ */ new Map();
+  /** By topic id and number. It has the assigned partitions, and others while a lock may refer to them. */
+  #partitions = /* @__PURE__ */ new Map();
+  #hints = /* @__PURE__ */ new WeakMap();
+  #waits = /* @__PURE__ */ new Set();
+  #topics = [];
+  /** Acquired, and not yet with the application. */
+  #waiting = [];
+  #isRouted = true;
+  #isClosing = false;
+  #hasWarnedOfRenewals = false;
+  constructor(background, onAcknowledged) {
+    this.#background = background;
+    this.#onAcknowledged = onAcknowledged;
+    this.#watch = new TopicWatch(background, this.#routeSoon);
+    this.member = new ShareMember(background, this.#routeSoon);
+    background.signal.addEventListener("abort", this.#bell.ring);
+  }
+  /** Joins the group with these topics, unless it is a member with them already. */
+  join(topics) {
+    this.member.join(topics);
+    if (topics === this.#topics) return;
+    const isFirst = this.#topics.length === 0;
+    this.#topics = topics;
+    this.#watch.watch(topics);
+    if (isFirst) void this.#run();
+  }
+  planSoon = () => this.#bell.ring();
+  /** Hands out up to `max` records whose locks still hold. */
+  take(max) {
+    if (this.#waiting.length === 0) return [];
+    const nowMs2 = performance.now();
+    this.#waiting = this.#waiting.filter(({ loss, endsMs }) => loss === void 0 && endsMs > nowMs2);
+    return this.#waiting.splice(0, max);
+  }
+  acknowledge(lock, type) {
+    lock.grant.holder.acknowledge(lock, ACKNOWLEDGE[type]);
+    this.#bell.ring();
+  }
+  get isSettled() {
+    return [...this.#sessions.values()].every(
+      ({ locks, request }) => !locks.hasUnsent && !request?.acknowledges
+    );
+  }
+  /** Resolves when each acknowledgement is confirmed or has failed, or when the consumer has stopped. */
+  settled() {
+    return this.#until(() => this.isSettled);
+  }
+  /** Sends the last acknowledgements, closes the sessions, and leaves the group. */
+  async close() {
+    this.#isClosing = true;
+    this.#routeSoon();
+    await this.#until(() => this.#sessions.size === 0);
+    await this.member.leave();
+  }
+  async #until(isOver) {
+    if (isOver() || this.#background.signal.aborted) return;
+    await new Promise((end) => this.#waits.add({ isOver, end }));
+  }
+  async #run() {
+    while (!this.#background.signal.aborted) {
+      const nextMs = this.#plan(performance.now());
+      for (const wait of this.#waits) if (wait.isOver() && this.#waits.delete(wait)) wait.end();
+      await this.#bell.wait(Math.min(CHECK_MS2, nextMs - performance.now()));
+      await (0, import_promises10.setImmediate)();
+    }
+    for (const { end } of this.#waits) end();
+  }
+  /** Returns when it should run again at the latest. */
+  #plan(nowMs2) {
+    if (!this.#isRouted) this.#route();
+    const sessions = [...this.#sessions.values()];
+    for (const session of sessions) session.check(nowMs2);
+    if (sessions.some(({ request }) => request && nowMs2 > request.dueMs + OVERDUE_MS4))
+      this.#watch.refreshSoon();
+    const idle = sessions.filter(({ request }) => request === void 0);
+    const sendings = new Map(idle.map((session) => [session, session.locks.next()]));
+    const { demand } = this;
+    const { fetches, nextMs } = planFetches(
+      sessions.filter(({ partitions }) => partitions.length > 0),
+      (session) => session.canCarry(sendings.get(session)),
+      {
+        wanted: demand?.records(this.#waiting.length) ?? 0,
+        maxWaitMs: this.#background.settings.fetchMaxWaitMs,
+        nowMs: nowMs2
+      }
+    );
+    for (const [session, sending] of sendings) {
+      const wish = fetches.get(session);
+      if (wish)
+        void session.fetch(sending, { ...wish, acquireMode: demand.acquireMode }).then(this.#onAnswer);
+      else if (sending.byPartition.size > 0) void session.acknowledge(sending).then(this.#onAnswer);
+      else if (this.#isUnused(session) && session.isOpen) void session.close().then(this.#onAnswer);
+    }
+    for (const [address, session] of this.#sessions)
+      if (this.#isUnused(session) && !session.isOpen && !session.request) this.#sessions.delete(address);
+    return nextMs;
+  }
+  #isUnused({ partitions, locks }) {
+    return partitions.length === 0 && (locks.isEmpty || this.#isClosing);
+  }
+  #onAnswer = () => {
+    this.#bell.ring();
+    this.#background.pollBell.ring();
+  };
+  #routeSoon = () => {
+    this.#isRouted = false;
+    this.#bell.ring();
+  };
+  /** Gives each assigned partition to the session of its leader. */
+  #route() {
+    const { cluster } = this.#background;
+    const names = new Map(this.#topics.map((topic) => [cluster.topic(topic)?.topicId, topic]));
+    const assigned = /* @__PURE__ */ new Set();
+    for (const session of this.#sessions.values()) session.partitions = [];
+    for (const { topicId, partitions } of this.#isClosing ? [] : this.member.assignment) {
+      const topic = names.get(topicId);
+      if (topic === void 0) this.#watch.refreshSoon();
+      else for (const partition of partitions) assigned.add(this.#partitionOf({ topic, topicId, partition }));
+    }
+    for (const partition of assigned) {
+      const leader = this.#leaderOf(partition);
+      if (leader === void 0) this.#watch.refreshSoon();
+      else this.#sessionWith(leader).partitions.push(partition);
+    }
+    for (const [key, { topicId }] of this.#partitions) if (!names.has(topicId)) this.#partitions.delete(key);
+    this.#isRouted = true;
+  }
+  #partitionOf(partition) {
+    const key = `${partition.topicId} ${partition.partition}`;
+    if (!this.#partitions.has(key)) this.#partitions.set(key, partition);
+    return this.#partitions.get(key);
+  }
+  #leaderOf(partition) {
+    const { cluster } = this.#background;
+    const hint = this.#hints.get(partition);
+    const knownEpoch = cluster.topic(partition.topic)?.partitions[partition.partition]?.leaderEpoch ?? -1;
+    return hint !== void 0 && hint.leaderEpoch > knownEpoch ? hint : cluster.leaderOf(partition);
+  }
+  #sessionWith(leader) {
+    const address = addressText(leader);
+    if (!this.#sessions.has(address))
+      this.#sessions.set(address, new ShareSession(this.#background, leader, this.member.id, this.#events));
+    return this.#sessions.get(address);
+  }
+  #events = {
+    onRecord: (lock) => this.#waiting.push(lock),
+    onMoved: (partition, leader) => {
+      this.#watch.refreshSoon();
+      if (partition === void 0 || leader === void 0) return;
+      this.#hints.set(partition, leader);
+      this.#routeSoon();
+    },
+    onSettled: ({ topic, partition }, locks, error) => {
+      const offsets = offsetsOf(locks);
+      if (offsets.length > 0) this.#onAcknowledged({ topic, partition, offsets, ...error && { error } });
+    },
+    onLost: (partition, locks, error) => {
+      const offsets = offsetsOf(locks);
+      const isRelease = this.#isClosing && locks.every(({ type }) => type === void 0);
+      if (offsets.length > 0 && !isRelease)
+        this.#background.warn(lossOf({ ...partition, offsets, error }).text);
+    },
+    onRenewalRefused: ({ text }) => {
+      if (this.#hasWarnedOfRenewals) return;
+      this.#hasWarnedOfRenewals = true;
+      this.#background.warn(
+        `Group ${this.#background.settings.groupId} does not renew locks, so each record must be finished within share.record.lock.duration.ms. The broker says: ${text}`
+      );
+    }
+  };
+};
+function offsetsOf(locks) {
+  return locks.filter(({ record }) => record !== void 0).map(({ firstOffset }) => firstOffset);
+}
+function lossOf({ offsets, error, ...partition }) {
+  const more = offsets.length > 1 ? ` and ${offsets.length - 1} more` : "";
+  return new KafkaError(
+    error.error,
+    `This consumer has lost offset ${offsets[0]}${more} of ${partitionName(partition)}, which the group may deliver again. ${error.detail ?? `The broker answered ${error.error}.`}`
+  );
+}
+
+// client/share/options.ts
+init_node_20();
 init_properties2();
+var SHARED_KINDS = {
+  maxPollRecords: "number",
+  maxPollIntervalMs: "number",
+  fetchMaxWaitMs: "number",
+  fetchMaxBytes: "number",
+  maxDecompressedBytes: "number",
+  checkCrcs: "flag",
+  metadataMaxAgeMs: "number",
+  allowAutoCreateTopics: "flag",
+  onWarning: "function"
+};
+var CHOICES = {
+  acknowledgement: ["implicit", "explicit"],
+  acquireMode: ["batch_optimized", "record_limit"]
+};
+var ofGroup = (setting) => `it as a setting of the group: kafka-configs --bootstrap-server HOST:PORT --alter --group GROUP --add-config ${setting}`;
 var RULES5 = {
+  owner: "ShareConsumer",
+  kinds: {
+    groupId: "text",
+    acknowledgement: "text",
+    acquireMode: "text",
+    onAcknowledged: "function",
+    ...SHARED_KINDS
+  },
+  foreign: [
+    IN_CLUSTER,
+    {
+      names: /^((share)?autooffsetreset|frombeginning)$/,
+      write: ofGroup("share.auto.offset.reset=earliest"),
+      harms: (value) => value === "earliest" || value === true
+    },
+    {
+      names: /^((share)?isolationlevel|readcommitted)$/,
+      write: ofGroup("share.isolation.level=read_committed"),
+      harms: (value) => value === "read_committed" || value === true
+    },
+    {
+      names: /^((enable)?autocommit|(share)?acknowledge?mentmode)$/,
+      write: "acknowledgement: 'explicit' or 'implicit'",
+      harms: (value, { acknowledgement }) => (value === false || value === "explicit") && !acknowledgement
+    },
+    { names: /^(concurrency|maxworkms)$/, write: "it among the options of work" }
+  ]
+};
+function settingsOf4(options, warn) {
+  const known = checkedOptions(RULES5, options, options?.onWarning ?? warn);
+  const { groupId, acknowledgement = "implicit", acquireMode = "batch_optimized", onAcknowledged } = known;
+  if (!groupId?.trim())
+    throw new RangeError("ShareConsumer needs the id of its share group. Write groupId: 'NAME'.");
+  const own = { groupId, acknowledgement, acquireMode, ...given({ onAcknowledged }) };
+  for (const name of ["acknowledgement", "acquireMode"])
+    if (!CHOICES[name].some((choice) => choice === own[name]))
+      throw new RangeError(`${name} is ${own[name]}. It must be ${CHOICES[name].join(" or ")}.`);
+  const shared2 = Object.fromEntries(Object.entries(known).filter(([name]) => name in SHARED_KINDS));
+  return { ...settingsOf3(shared2), ...own };
+}
+function shareConsumerOptionsOf(properties) {
+  return given({
+    groupId: properties.text("group.id"),
+    acknowledgement: properties.choice("share.acknowledgement.mode", CHOICES.acknowledgement),
+    acquireMode: properties.choice("share.acquire.mode", CHOICES.acquireMode),
+    maxPollRecords: properties.integer("max.poll.records", 1),
+    maxPollIntervalMs: properties.integer("max.poll.interval.ms", 1),
+    fetchMaxWaitMs: properties.integer("fetch.max.wait.ms"),
+    fetchMaxBytes: properties.integer("fetch.max.bytes", 1),
+    checkCrcs: properties.boolean("check.crcs"),
+    metadataMaxAgeMs: properties.integer("metadata.max.age.ms"),
+    allowAutoCreateTopics: properties.boolean("allow.auto.create.topics")
+  });
+}
+
+// client/share/workers.ts
+init_node_20();
+var import_node_async_hooks2 = __toESM(require_node_async_hooks(), 1);
+var import_node_util7 = __toESM(require_node_util(), 1);
+init_errors();
+var Reject = class extends Error {
+  name = "Reject";
+};
+var CHECK_MS3 = 50;
+var Workers = class {
+  /** What has ended the loop, other than `stop`. */
+  failure;
+  /** Resolves when no more records are started. Never rejects. */
+  stopped;
+  /** Resolves when the handlers have ended too. */
+  ended;
+  #background;
+  #fetcher;
+  #handler;
+  #maxWorkMs;
+  /** By number. The context has only that number, because each timer and socket of a handler keeps it alive. */
+  #jobs = /* @__PURE__ */ new Map();
+  #context = new import_node_async_hooks2.AsyncLocalStorage();
+  #count = 0;
+  #isStopping = false;
+  constructor(background, fetcher, handler, { concurrency, maxWorkMs }) {
+    this.#background = background;
+    this.#fetcher = fetcher;
+    this.#handler = handler;
+    this.#maxWorkMs = maxWorkMs;
+    const check = setInterval(() => this.#check(performance.now()), CHECK_MS3);
+    this.stopped = this.#run(concurrency);
+    this.ended = this.stopped.then(async () => {
+      while (this.#jobs.size > 0 && !background.signal.aborted) await background.pollBell.wait();
+      clearInterval(check);
+      this.#context.disable();
+    });
+  }
+  /** Whether the running code belongs to a handler, which must not wait for its own end. */
+  get isCaller() {
+    return this.#jobs.has(this.#context.getStore() ?? 0);
+  }
+  stop() {
+    this.#isStopping = true;
+    this.#fetcher.demand = void 0;
+    this.#background.pollBell.ring();
+  }
+  /** Aborts the handlers that still run, and returns their records. */
+  abandon(reason) {
+    const jobs = [...this.#jobs.values()];
+    this.#jobs.clear();
+    for (const { stop } of jobs) stop.abort(reason);
+    return jobs.map(({ lock }) => lock.record);
+  }
+  async #run(concurrency) {
+    const [background, fetcher] = [this.#background, this.#fetcher];
+    fetcher.demand = {
+      acquireMode: "record_limit",
+      records: (waiting2) => concurrency - this.#jobs.size - waiting2
+    };
+    fetcher.planSoon();
+    try {
+      for (await background.pollBell.wait(0); !this.#isStopping; await background.pollBell.wait()) {
+        background.throwFailure();
+        background.signal.throwIfAborted();
+        for (const lock of fetcher.take(concurrency - this.#jobs.size))
+          if (!this.#isStopping) void this.#work(lock);
+      }
+    } catch (error) {
+      this.failure = { error };
+      this.stop();
+    }
+  }
+  async #work(lock) {
+    const [number, stop] = [this.#count += 1, new AbortController()];
+    const { record } = lock;
+    this.#jobs.set(number, { lock, stop, endsMs: performance.now() + this.#maxWorkMs });
+    lock.onLoss = (loss) => stop.abort(loss);
+    let outcome = "accept";
+    let problem;
+    try {
+      await this.#context.run(number, this.#handler, record, { signal: stop.signal });
+    } catch (error) {
+      outcome = error instanceof Reject ? "reject" : "release";
+      problem = error instanceof Reject ? `The handler has rejected ${placeOf(record)}.${error.message && ` ${error.message}`}` : `The handler has failed at ${placeOf(record)}, in delivery ${record.deliveryCount}. The record is released. ${error instanceof Error ? String(error) : (0, import_node_util7.inspect)(error)}`;
+    }
+    lock.onLoss = void 0;
+    if (!this.#jobs.delete(number)) return;
+    this.#fetcher.acknowledge(lock, stop.signal.aborted ? "release" : outcome);
+    this.#background.pollBell.ring();
+    if (problem !== void 0 && !stop.signal.aborted) this.#background.warn(problem);
+  }
+  #check(nowMs2) {
+    for (const { lock, stop, endsMs } of this.#jobs.values()) {
+      if (stop.signal.aborted) continue;
+      if (nowMs2 >= endsMs) {
+        const problem = `The handler of ${placeOf(lock.record)} has not ended within ${this.#maxWorkMs} ms. Its signal is aborted, and the delivery counts as failed. If the work needs longer, raise maxWorkMs.`;
+        stop.abort(new KafkaError("REQUEST_TIMED_OUT", problem));
+        this.#background.warn(problem);
+      } else if (nowMs2 >= lock.renewAtMs) this.#fetcher.acknowledge(lock, "renew");
+    }
+  }
+};
+
+// client/share/share-consumer.ts
+var WORK_RULES = {
+  owner: "work",
+  kinds: { concurrency: "number", maxWorkMs: "number", ...STOP_KINDS },
+  foreign: [
+    {
+      names: /^(retry|retries|attempts|backoff|deadletters?)$/,
+      write: "retries and dead letters as settings of the group (docs/queues.md)",
+      harms: (value) => typeof value === "string"
+    }
+  ]
+};
+var TYPES = ["accept", "release", "reject", "renew"];
+var MAX_INT323 = 2 ** 31 - 1;
+var MAX_WORK_MS = 3e5;
+var LAST_REQUESTS_MS = 2e3;
+var ONE_READER2 = "Another poll of this consumer is under way, or a call of work. Wait for it first.";
+var ShareConsumer = class {
+  settings;
+  #background;
+  #fetcher;
+  #topics;
+  /** The records of the last poll whose acknowledgements are not sent yet. */
+  #inHand = /* @__PURE__ */ new Map();
+  /** The next poll returns them again. */
+  #renewed = [];
+  /** The calls that wait for acknowledgements, each with the first failure. */
+  #commits = /* @__PURE__ */ new Set();
+  #workers;
+  #isPolling = false;
+  #idleTimer;
+  #closing;
+  /** Connects only at the first poll. Throws a RangeError if an option is wrong. */
+  constructor(cluster, options) {
+    checkCluster(cluster, "new ShareConsumer");
+    const settings = this.settings = settingsOf4(options, cluster.settings.onWarning);
+    this.#background = new Background(cluster, settings);
+    this.#fetcher = new ShareFetcher(this.#background, (outcome) => this.#onAcknowledged(outcome));
+  }
+  /** Joins the group at the next poll. Another call replaces the topics. */
+  subscribe(topics) {
+    this.#needOpen();
+    if (this.#workers !== void 0) throw new RangeError("The topics cannot change while work runs.");
+    const names = typeof topics === "string" ? [topics] : topics;
+    if (!Array.isArray(names) || names.length === 0 || names.some((name) => !name || typeof name !== "string"))
+      throw new RangeError(
+        `A share consumer needs the name of a topic or an array of names, not ${Array.isArray(names) ? JSON.stringify(topics) : kindOf(topics)}.`
+      );
+    this.#topics = [...new Set(names)];
+    if (this.#isPolling) this.#fetcher.join(this.#topics);
+  }
+  async work(topics, ...rest) {
+    const [options, handler] = rest.length === 1 ? [{}, rest[0]] : rest;
+    if (typeof handler !== "function")
+      throw new TypeError(
+        `The last argument of work must be a function, not ${kindOf(handler)}. Write work(topics, { concurrency }, async (record) => { \u2026 }).`
+      );
+    const {
+      concurrency = 1,
+      maxWorkMs = MAX_WORK_MS,
+      signal,
+      stopTimeoutMs: timeoutMs
+    } = checkedOptions(WORK_RULES, options, this.#background.warn);
+    checkCount("concurrency", concurrency);
+    if (maxWorkMs < 1) throw new RangeError(`maxWorkMs is ${maxWorkMs}. It must be at least 1, or Infinity.`);
+    if (this.#workers !== void 0 || this.#isPolling) throw new RangeError(ONE_READER2);
+    if (this.#inHand.size + this.#renewed.length > 0)
+      throw new RangeError("This consumer still has records of a poll. Finish and commit them before work.");
+    this.subscribe(topics);
+    clearTimeout(this.#idleTimer);
+    this.#fetcher.join(this.#topics);
+    const workers = new Workers(this.#background, this.#fetcher, handler, { concurrency, maxWorkMs });
+    this.#workers = workers;
+    await withStop(
+      signal,
+      () => void this.close({ timeoutMs }),
+      async () => {
+        await workers.stopped;
+        await this.close({ timeoutMs }).catch((error) => workers.failure ??= { error });
+        if (workers.failure !== void 0) throw workers.failure.error;
+      }
+    );
+  }
+  /**
+   * Sends the acknowledgements of the last poll, and waits for records. It returns none if the time is up, or if the consumer is closed
+   * meanwhile. After renewals it returns just the renewed records again.
+   */
+  async poll(options = {}) {
+    const given2 = typeof options === "number" ? { timeoutMs: options } : options;
+    const { timeoutMs = Infinity, signal, maxRecords = this.settings.maxPollRecords } = given2;
+    const { pollBell } = this.#background;
+    this.#needOpen();
+    if (this.#workers !== void 0 || this.#isPolling) throw new RangeError(ONE_READER2);
+    if (this.#topics === void 0)
+      throw new RangeError("This consumer has no topics. Call subscribe before poll.");
+    checkCount("maxRecords", maxRecords);
+    if (signal?.aborted) return [];
+    this.#sendAcknowledgements();
+    const [open] = this.#inHand.keys();
+    if (open !== void 0)
+      throw new RangeError(
+        `Call acknowledge for each record before the next poll. It is missing for ${placeOf(open)}.`
+      );
+    const deadlineMs = performance.now() + timeoutMs;
+    clearTimeout(this.#idleTimer);
+    this.#isPolling = true;
+    this.#fetcher.join(this.#topics);
+    this.#fetcher.demand = {
+      acquireMode: this.settings.acquireMode,
+      records: (waiting2) => waiting2 + this.#renewed.length > 0 ? 0 : maxRecords
+    };
+    signal?.addEventListener("abort", pollBell.ring);
+    const isEnded = () => this.#closing !== void 0 || signal?.aborted === true;
+    try {
+      for (let isLast = false; !isEnded(); ) {
+        const locks = this.#take(maxRecords);
+        for (const lock of locks) this.#inHand.set(lock.record, { lock, type: void 0 });
+        if (locks.length > 0 || isLast) return locks.map(({ record }) => record);
+        this.#fetcher.planSoon();
+        await pollBell.wait(deadlineMs - performance.now());
+        isLast = !(performance.now() < deadlineMs);
+      }
+      return [];
+    } finally {
+      signal?.removeEventListener("abort", pollBell.ring);
+      this.#fetcher.demand = void 0;
+      this.#isPolling = false;
+      if (this.#closing === void 0)
+        this.#idleTimer = setTimeout(() => this.#leaveAsIdle(), this.settings.maxPollIntervalMs).unref();
+    }
+  }
+  /** Notes the outcome of a record of the last poll. The next poll, `commit` or `close` sends it. It needs `acknowledgement: 'explicit'`. */
+  acknowledge(record, type = "accept") {
+    this.#needOpen();
+    if (this.#workers !== void 0)
+      throw new RangeError(
+        "work acknowledges by itself. Return to accept, throw to release, or throw new Reject()."
+      );
+    if (this.settings.acknowledgement === "implicit")
+      throw new RangeError(
+        "acknowledge needs the option acknowledgement: 'explicit' (share.acknowledgement.mode)."
+      );
+    if (!TYPES.includes(type))
+      throw new RangeError(`The type is ${type}. It must be one of ${TYPES.join(", ")}.`);
+    const entry = this.#inHand.get(record);
+    if (entry === void 0)
+      throw new RangeError(
+        "acknowledge needs a record that the last poll has returned, and whose acknowledgement is not sent yet."
+      );
+    entry.type = type;
+  }
+  /** Sends the acknowledgements, and waits for the brokers. It rejects if one fails. The group may then deliver those records again. */
+  async commit() {
+    this.#needOpen();
+    await this.#confirmed(() => {
+      this.#sendAcknowledgements();
+      return this.#fetcher.settled();
+    });
+    this.#background.signal.throwIfAborted();
+  }
+  /**
+   * Waits for the handlers of `work`, sends the acknowledgements, releases all other records, and leaves the group. As in Java, it does not
+   * accept the last poll implicitly, so call `commit` first. The cluster stays open. Inside a handler, it resolves at once.
+   */
+  close({ timeoutMs = STOP_TIMEOUT_MS } = {}) {
+    this.#workers?.stop();
+    this.#closing ??= Promise.resolve().then(() => this.#close(Math.min(timeoutMs, MAX_INT323)));
+    if (this.#workers !== void 0) this.#closing.catch(() => {
+    });
+    this.#background.pollBell.ring();
+    return this.#workers?.isCaller ? Promise.resolve() : this.#closing;
+  }
+  async #close(timeoutMs) {
+    const [background, fetcher, workers] = [this.#background, this.#fetcher, this.#workers];
+    const endMs = performance.now() + timeoutMs;
+    clearTimeout(this.#idleTimer);
+    if (workers !== void 0) await this.#within(timeoutMs, workers.ended);
+    const [unfinished, ...others] = workers?.abandon(new ClosedError()) ?? [];
+    const finish = async () => {
+      if (this.settings.acknowledgement === "explicit") this.#sendAcknowledgements();
+      await this.#within(Math.max(LAST_REQUESTS_MS, endMs - performance.now()), fetcher.close());
+      const { isSettled } = fetcher;
+      background.stop();
+      if (!isSettled)
+        throw new KafkaError(
+          "REQUEST_TIMED_OUT",
+          "The consumer is closed, but no broker has confirmed its last acknowledgements. The group may deliver those records again."
+        );
+    };
+    await (workers === void 0 ? this.#confirmed(finish) : finish());
+    if (unfinished !== void 0)
+      throw new KafkaError(
+        "REQUEST_TIMED_OUT",
+        `The consumer is closed, but the handler of ${placeOf(unfinished)}${others.length > 0 ? ` and of ${others.length} more` : ""} has not ended within ${timeoutMs} ms. The group will deliver that work again.`
+      );
+  }
+  async #within(timeoutMs, work) {
+    const late = withResolvers();
+    const timer = setTimeout(late.resolve, timeoutMs);
+    await Promise.race([work, late.promise, aborted(this.#background.signal)]);
+    clearTimeout(timer);
+  }
+  /** Throws the first acknowledgement that fails during `send`. */
+  async #confirmed(send2) {
+    const commit2 = {};
+    this.#commits.add(commit2);
+    await send2().finally(() => this.#commits.delete(commit2));
+    if (commit2.failure !== void 0) throw commit2.failure;
+  }
+  #onAcknowledged(outcome) {
+    const { error } = outcome;
+    if (error !== void 0)
+      for (const commit2 of this.#commits) commit2.failure ??= lossOf({ ...outcome, error });
+    try {
+      this.settings.onAcknowledged?.(outcome);
+    } catch (thrown) {
+      this.#background.fail(thrown);
+    }
+  }
+  #sendAcknowledgements() {
+    const usual = this.settings.acknowledgement === "implicit" ? "accept" : void 0;
+    for (const [record, { lock, type = usual }] of this.#inHand) {
+      if (type === void 0) continue;
+      this.#inHand.delete(record);
+      this.#fetcher.acknowledge(lock, type);
+      if (type === "renew") this.#renewed.push(lock);
+    }
+  }
+  #take(maxRecords) {
+    this.#background.throwFailure();
+    this.#background.signal.throwIfAborted();
+    if (this.#renewed.length > 0) {
+      if (!this.#fetcher.isSettled) return [];
+      const held = this.#renewed.splice(0).filter(({ loss }) => loss === void 0);
+      if (held.length > 0) return held;
+    }
+    return this.#fetcher.take(this.settings.acquireMode === "record_limit" ? maxRecords : Infinity);
+  }
+  /** The coordinator may have given a partition to this member alone. */
+  #leaveAsIdle() {
+    if (this.#background.signal.aborted) return;
+    const { groupId, maxPollIntervalMs } = this.settings;
+    this.#background.warn(
+      `Leaving group ${groupId} until the next poll, because the application has not polled for ${maxPollIntervalMs} ms.`
+    );
+    void this.#fetcher.member.leave();
+  }
+  #needOpen() {
+    if (this.#closing !== void 0) throw new ClosedError();
+  }
+};
+function checkCount(name, value) {
+  if (!(Number.isInteger(value) && value >= 1 && value <= MAX_INT323))
+    throw new RangeError(`${name} is ${value}. It must be a whole number from 1 to ${MAX_INT323}.`);
+}
+
+// client/transform.ts
+init_node_20();
+var import_promises11 = __toESM(require_promises(), 1);
+init_errors();
+init_properties2();
+var RULES6 = {
   owner: "transform",
   kinds: {
     groupId: "text",
@@ -11206,7 +12805,7 @@ var REFUSED_RESULT = [
 ];
 async function transform(cluster, options, handler) {
   checkCluster(cluster, "transform");
-  const checked2 = checkedOptions(RULES5, options, cluster.settings.onWarning);
+  const checked2 = checkedOptions(RULES6, options, cluster.settings.onWarning);
   for (const name of ["groupId", "topics"])
     if (checked2[name] === void 0) throw new RangeError(`transform needs the option ${name}.`);
   if (typeof handler !== "function")
@@ -11289,7 +12888,7 @@ var Transformation = class {
         await this.#producer.close({ timeoutMs: 0 });
         this.#producer = new Producer(this.#cluster, this.#producerOptions);
         this.#stepRecords = 1;
-        await (0, import_promises10.setTimeout)(backoffMs(this.#cluster, failures - 1));
+        await (0, import_promises11.setTimeout)(backoffMs(this.#cluster, failures - 1));
       }
     if (this.#handlerFailure !== void 0) throw this.#handlerFailure.error;
   }
@@ -12013,7 +13612,7 @@ function keyOf({ type, name }) {
   return { resourceType: RESOURCE_TYPES[type], resourceName: name };
 }
 async function askOwners(cluster, api, resources, call2) {
-  const textOf3 = ({ resourceType, resourceName }) => `${resourceType} ${resourceName}`;
+  const textOf4 = ({ resourceType, resourceName }) => `${resourceType} ${resourceName}`;
   const byOwner = groupBy(
     resources,
     ({ type, name }) => type.startsWith("broker") && /^\d+$/.test(name) ? Number(name) : void 0
@@ -12029,8 +13628,8 @@ async function askOwners(cluster, api, resources, call2) {
       return answers2;
     })
   );
-  const answers = new Map((await Promise.all(asked)).flat().map((answer) => [textOf3(answer), answer]));
-  return resources.map((resource) => answers.get(textOf3(keyOf(resource))));
+  const answers = new Map((await Promise.all(asked)).flat().map((answer) => [textOf4(answer), answer]));
+  return resources.map((resource) => answers.get(textOf4(keyOf(resource))));
 }
 
 // client/admin/config-resources.ts
@@ -12622,264 +14221,6 @@ function deleteRecords(cluster, partitions, options = {}) {
     const timeoutMs = Math.ceil(cluster.settings.requestTimeoutMs / 2);
     return (await leader.request(DeleteRecords, { topics, timeoutMs })).topics;
   });
-}
-
-// client/admin/share-groups.ts
-init_node_20();
-
-// common/protocol/apis/alter-share-group-offsets.ts
-init_node_20();
-init_schema();
-var AlterShareGroupOffsets = defineApi({
-  key: 91,
-  name: "AlterShareGroupOffsets",
-  versions: "0",
-  flexible: "0+",
-  request: {
-    groupId: t.string,
-    topics: t.array({
-      topicName: t.string,
-      partitions: t.array({
-        partitionIndex: t.int32,
-        startOffset: t.int64
-      })
-    })
-  },
-  response: {
-    throttleTimeMs: t.int32,
-    errorCode: t.int16,
-    errorMessage: t.string.nullable().default(null),
-    responses: t.array({
-      topicName: t.string,
-      topicId: t.uuid,
-      partitions: t.array({
-        partitionIndex: t.int32,
-        errorCode: t.int16,
-        errorMessage: t.string.nullable().default(null)
-      })
-    })
-  }
-});
-
-// common/protocol/apis/delete-share-group-offsets.ts
-init_node_20();
-init_schema();
-var DeleteShareGroupOffsets = defineApi({
-  key: 92,
-  name: "DeleteShareGroupOffsets",
-  versions: "0",
-  flexible: "0+",
-  request: {
-    groupId: t.string,
-    topics: t.array({
-      topicName: t.string
-    })
-  },
-  response: {
-    throttleTimeMs: t.int32,
-    errorCode: t.int16,
-    errorMessage: t.string.nullable().default(null),
-    responses: t.array({
-      topicName: t.string,
-      topicId: t.uuid,
-      errorCode: t.int16,
-      errorMessage: t.string.nullable().default(null)
-    })
-  }
-});
-
-// common/protocol/apis/describe-share-group-offsets.ts
-init_node_20();
-init_schema();
-var DescribeShareGroupOffsets = defineApi({
-  key: 90,
-  name: "DescribeShareGroupOffsets",
-  versions: "0-1",
-  flexible: "0+",
-  request: {
-    groups: t.array({
-      groupId: t.string,
-      topics: t.array({
-        topicName: t.string,
-        partitions: t.array(t.int32)
-      }).nullable()
-    })
-  },
-  response: {
-    throttleTimeMs: t.int32,
-    groups: t.array({
-      groupId: t.string,
-      topics: t.array({
-        topicName: t.string,
-        topicId: t.uuid,
-        partitions: t.array({
-          partitionIndex: t.int32,
-          startOffset: t.int64,
-          leaderEpoch: t.int32,
-          lag: t.int64.versions("1+").default(-1),
-          errorCode: t.int16,
-          errorMessage: t.string.nullable().default(null),
-          /** How often the record at the start offset has been delivered without success. */
-          failedDeliveries: t.int16.default(0).tagged(1e3),
-          /** That record holds back all records beyond share.partition.max.record.locks, and there are such records. */
-          isWindowFull: t.boolean.default(false).tagged(1001),
-          /** Records whose dead letter is not written yet. They are part of the lag. */
-          pendingDeadLetters: t.int32.default(0).tagged(1002),
-          /** Why the last attempt to write them failed. Empty if it did not. */
-          deadLetterError: t.string.default("").tagged(1003),
-          /** The next three count from the last reset of the offset. Records that became dead letters. */
-          deadLetters: t.int64.default(0).tagged(1004),
-          /** Records that were rejected or reached the delivery limit in a group without a dead-letter topic. */
-          discarded: t.int64.default(0).tagged(1005),
-          /** Offsets that retention or DeleteRecords removed before the group was done with them. */
-          expired: t.int64.default(0).tagged(1006)
-        })
-      }),
-      errorCode: t.int16,
-      errorMessage: t.string.nullable().default(null)
-    })
-  }
-});
-
-// common/protocol/apis/share-group-describe.ts
-init_node_20();
-init_schema();
-var ShareGroupDescribe = defineApi({
-  key: 77,
-  name: "ShareGroupDescribe",
-  versions: "1",
-  flexible: "0+",
-  request: {
-    groupIds: t.array(t.string),
-    includeAuthorizedOperations: t.boolean
-  },
-  response: {
-    throttleTimeMs: t.int32,
-    groups: t.array({
-      errorCode: t.int16,
-      errorMessage: t.string.nullable().default(null),
-      groupId: t.string,
-      groupState: t.string,
-      groupEpoch: t.int32,
-      assignmentEpoch: t.int32,
-      assignorName: t.string,
-      members: t.array({
-        memberId: t.string,
-        rackId: t.string.nullable().default(null),
-        memberEpoch: t.int32,
-        clientId: t.string,
-        clientHost: t.string,
-        subscribedTopicNames: t.array(t.string),
-        assignment: t.struct({
-          topicPartitions: t.array({
-            topicId: t.uuid,
-            topicName: t.string,
-            partitions: t.array(t.int32)
-          })
-        })
-      }),
-      authorizedOperations: t.int32.default(-2147483648)
-    })
-  }
-});
-
-// client/admin/share-groups.ts
-init_errors();
-function describeShareGroup(cluster, groupId, options = {}) {
-  return askShareCoordinator(cluster, "ShareGroupDescribe", groupId, options, async (coordinator) => {
-    const request = { groupIds: [groupId], includeAuthorizedOperations: false };
-    const group = checked((await coordinator.request(ShareGroupDescribe, request)).groups[0]);
-    return {
-      groupId,
-      type: "Share",
-      protocolType: "share",
-      state: group.groupState,
-      assignor: group.assignorName,
-      groupEpoch: group.groupEpoch,
-      targetAssignmentEpoch: group.assignmentEpoch,
-      members: shareMembersOf(group),
-      coordinator: { nodeId: await nodeIdOf(cluster, coordinator), ...coordinator.address }
-    };
-  });
-}
-function shareMembersOf({ members }) {
-  return members.map((member) => ({
-    memberId: member.memberId,
-    clientId: member.clientId,
-    host: member.clientHost,
-    epoch: member.memberEpoch,
-    topics: member.subscribedTopicNames,
-    assignment: member.assignment.topicPartitions.flatMap(
-      ({ topicName: topic, partitions }) => partitions.map((partition) => ({ topic, partition }))
-    )
-  }));
-}
-function listShareGroupOffsets(cluster, groupId, partitions, options = {}) {
-  const topics = partitions ? named(byTopic(partitions, ({ partition }) => partition)) : null;
-  return askShareCoordinator(cluster, "DescribeShareGroupOffsets", groupId, options, async (coordinator) => {
-    const response = await coordinator.request(DescribeShareGroupOffsets, { groups: [{ groupId, topics }] });
-    return shareOffsetsOf(checked(response.groups[0]));
-  });
-}
-function shareOffsetsOf({ topics }) {
-  const known = (value) => value < 0 ? null : value;
-  return topics.flatMap(
-    ({ topicName: topic, partitions }) => partitions.map((answer) => {
-      const [place, error] = [{ topic, partition: answer.partitionIndex }, errorOf(answer)];
-      if (error !== void 0) return { ...place, error };
-      return {
-        ...place,
-        startOffset: known(answer.startOffset),
-        leaderEpoch: known(answer.leaderEpoch),
-        lag: known(answer.lag),
-        failedDeliveries: answer.failedDeliveries,
-        isWindowFull: answer.isWindowFull,
-        pendingDeadLetters: answer.pendingDeadLetters,
-        deadLetterError: answer.deadLetterError || null,
-        deadLetters: answer.deadLetters,
-        discarded: answer.discarded,
-        expired: answer.expired
-      };
-    })
-  );
-}
-function alterShareGroupOffsets(cluster, groupId, offsets, options = {}) {
-  const topics = named(
-    byTopic(offsets, ({ partition, startOffset }) => ({ partitionIndex: partition, startOffset }))
-  );
-  return askShareCoordinator(cluster, "AlterShareGroupOffsets", groupId, options, async (coordinator) => {
-    const { responses } = checked(await coordinator.request(AlterShareGroupOffsets, { groupId, topics }));
-    return responses.flatMap(
-      ({ topicName: topic, partitions }) => partitions.map((answer) => ({ topic, partition: answer.partitionIndex, ...resultOf(answer) }))
-    );
-  });
-}
-function deleteShareGroupOffsets(cluster, groupId, topics, options = {}) {
-  const request = { groupId, topics: topics.map((topicName) => ({ topicName })) };
-  return askShareCoordinator(cluster, "DeleteShareGroupOffsets", groupId, options, async (coordinator) => {
-    const { responses } = checked(await coordinator.request(DeleteShareGroupOffsets, request));
-    return responses.map((answer) => ({ topic: answer.topicName, ...resultOf(answer) }));
-  });
-}
-function withShareAdvice(error) {
-  if (!(error instanceof KafkaError && error.error === "UNSUPPORTED_VERSION")) return error;
-  return new KafkaError(
-    "UNSUPPORTED_VERSION",
-    `This cluster does not offer share groups. ${error.detail ?? ""} All its brokers need brokerkit 0.6 or Apache Kafka 4.2, and "kafka-features describe" must show share.version at level 1.`
-  );
-}
-function askShareCoordinator(cluster, what, groupId, options, ask) {
-  return askCoordinator2(cluster, what, ["group", groupId], options, ask).catch((error) => {
-    throw withShareAdvice(error);
-  });
-}
-function named(topics) {
-  return topics.map(({ name, partitions }) => ({ topicName: name, partitions }));
-}
-function resultOf(answer) {
-  const error = errorOf(answer);
-  if (error?.retriable && error.error !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
-  return error ? { error } : {};
 }
 
 // client/admin/tokens.ts
@@ -13658,7 +14999,9 @@ init_errors();
   NoPositionError,
   Producer,
   RESOURCE_TYPES,
+  Reject,
   STOP_TIMEOUT_MS,
+  ShareConsumer,
   TlsError,
   abortTransaction,
   addVoter,
@@ -13723,6 +15066,7 @@ init_errors();
   roundRobin,
   roundRobinAssignor,
   salted,
+  shareConsumerOptionsOf,
   shortened,
   transform,
   unregisterBroker,

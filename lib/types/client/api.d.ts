@@ -16,6 +16,8 @@ export type * from './consumer/consumer.js';
 export { CommitFailedError } from './consumer/group/offsets.js';
 export { NoPositionError } from './consumer/start-offsets.js';
 export { type Assignor, type Share, type Subscriber, cooperativeStickyAssignor, rangeAssignor, roundRobinAssignor, } from './consumer/group/assignors.js';
+export { Reject, ShareConsumer, shareConsumerOptionsOf } from './share/share-consumer.js';
+export type * from './share/share-consumer.js';
 export { transform, type Transformer, type TransformOptions } from './transform.js';
 export type { PartitionResult } from './admin/leaders.js';
 export type { Acl, AclFilter } from '../common/protocol/acl-codes.js';

@@ -1,0 +1,44 @@
+import { ACQUIRE_MODES } from '../../common/share-groups.js';
+import { type Address } from '../address.js';
+import type { Background } from '../consumer/background.js';
+import { type LockEvents, Locks, type RecordLock, type Sending, type SharePartition } from './locks.js';
+export interface SessionEvents extends LockEvents {
+    onRecord(lock: RecordLock): void;
+    /** The metadata may be old. `leader` is the broker's hint (KIP-951). */
+    onMoved(partition?: SharePartition, leader?: Address & {
+        readonly leaderEpoch: number;
+    }): void;
+}
+export interface FetchWish {
+    readonly maxRecords: number;
+    readonly maxWaitMs: number;
+    readonly acquireMode: keyof typeof ACQUIRE_MODES;
+}
+export declare class ShareSession {
+    #private;
+    readonly locks: Locks;
+    /** The assigned partitions that this broker leads. */
+    partitions: SharePartition[];
+    /** The request that is under way. */
+    request: {
+        readonly maxRecords: number;
+        readonly dueMs: number;
+        readonly acknowledges: boolean;
+    } | undefined;
+    /** The fetches in a row that have brought nothing. */
+    emptyFetches: number;
+    fetchedAtMs: number;
+    /** No fetch before this time, after a failure or because of a quota. */
+    pausedUntilMs: number;
+    constructor(background: Background, address: Address, memberId: string, events: SessionEvents);
+    get isOpen(): boolean;
+    /** Gives up the locks that have ended. */
+    check(nowMs: number): void;
+    /** A fetch would add each partition that it names to the session, and cannot renew. */
+    canCarry({ isRenewal, byPartition }: Sending): boolean;
+    /** Like `acknowledge` and `close`, it never rejects. */
+    fetch(sending: Sending, { maxRecords, maxWaitMs, acquireMode }: FetchWish): Promise<void>;
+    acknowledge(sending: Sending, shareSessionEpoch?: number): Promise<void>;
+    /** The broker releases the records that the member still has. */
+    close(): Promise<void>;
+}

@@ -1,0 +1,30 @@
+/** The codes and names of share groups (KIP-932) and of their dead letters (KIP-1191), which brokers and clients both use. */
+/** A gap is an acquired offset that has no record, such as one that compaction has removed. */
+export declare const ACKNOWLEDGE: {
+    readonly gap: 0;
+    readonly accept: 1;
+    readonly release: 2;
+    readonly reject: 3;
+    readonly renew: 4;
+};
+/** With `batch_optimized`, a fetch may acquire more than its `maxRecords` to finish a batch (KIP-1206). */
+export declare const ACQUIRE_MODES: {
+    readonly batch_optimized: 0;
+    readonly record_limit: 1;
+};
+/** The epochs of a share session's first and last request. Those between count up from 1. */
+export declare const OPEN_SESSION = 0;
+export declare const CLOSE_SESSION = -1;
+/** The name of a dead-letter topic must begin with this. */
+export declare const DEAD_LETTER_PREFIX = "dlq.";
+/** The headers that say where a dead letter comes from, all as UTF-8 text. They follow the record's own headers. */
+export declare const DEAD_LETTER_HEADERS: {
+    readonly topic: '__dlq.errors.topic';
+    readonly partition: '__dlq.errors.partition';
+    readonly offset: '__dlq.errors.offset';
+    readonly group: '__dlq.errors.group';
+    readonly deliveryCount: '__dlq.errors.delivery.count';
+    readonly message: '__dlq.errors.message';
+    /** Our own: "true" if the letter has the key, the value and the headers of the record. */
+    readonly isCopy: '__dlq.errors.copy';
+};
