@@ -14,6 +14,7 @@ import type { Config } from './config/config.ts'
 import { usesTls } from './config/listeners.ts'
 import { BrokerChannels } from './coordinator/broker-channels.ts'
 import { GroupCoordinator } from './coordinator/group-coordinator.ts'
+import { Shares } from './coordinator/shares/shares.ts'
 import { TransactionCoordinator } from './coordinator/transaction-coordinator.ts'
 import type { InternalTopicSpec } from './coordinator/internal-topic.ts'
 import { TransactionVerification } from './coordinator/transactions/verification.ts'
@@ -286,6 +287,7 @@ export class BrokerServer {
     this.#closers.push('controller', () => controller.close())
     // Pushed late, so that the connections of clients close before the parts that serve them.
     this.#closers.push('connections', () => this.#closeConnections())
+    this.#closers.push('share groups', () => parts.shares.close())
     this.#stalls.start({ ...parts, listeners: this.#listeners, connections: this.#connections })
     this.#closers.push('watch for stalls', () => this.#stalls.close())
     this.#closers.push('leaderships', () => this.#handOver(parts, registration))
@@ -496,9 +498,21 @@ export class BrokerServer {
     const quotas = new Quotas({ config, metadata, clock })
     this.#quotas = quotas
     const createTopic = (spec: InternalTopicSpec): Promise<TopicImage> => topics.create(spec)
-    const channels = new BrokerChannels({ metadata, connect: (broker) => this.#peer(broker) })
+    const newChannels = (): BrokerChannels =>
+      new BrokerChannels({ metadata, connect: (broker) => this.#peer(broker) })
+    const channels = newChannels()
     const newUuid = surroundings?.newUuid ?? randomUUID
     const producerIds = new ProducerIds(metadata)
+    const groups = new GroupCoordinator({
+      config,
+      replicas,
+      metadata,
+      clock,
+      logger,
+      newUuid,
+      createTopic,
+      limits: this.#limits,
+    })
     return {
       brokerId,
       clusterId,
@@ -508,16 +522,8 @@ export class BrokerServer {
       metadata,
       departed: new DepartedBrokers(metadata, clock),
       replicas,
-      groups: new GroupCoordinator({
-        config,
-        replicas,
-        metadata,
-        clock,
-        logger,
-        newUuid,
-        createTopic,
-        limits: this.#limits,
-      }),
+      groups,
+      shares: new Shares({ config, metadata, groups, replicas, newChannels, newUuid, clock, logger }),
       transactions: new TransactionCoordinator({
         config,
         replicas,
@@ -530,7 +536,7 @@ export class BrokerServer {
         createTopic,
       }),
       channels,
-      quickChannels: new BrokerChannels({ metadata, connect: (broker) => this.#peer(broker) }),
+      quickChannels: newChannels(),
       verification: this.#createVerification(metadata),
       topics,
       producerIds,

@@ -1,6 +1,6 @@
 /** docs/configuration.md, made from the tables of keys: `npm run docs` writes it, a test holds the page to the tables. */
 import { BROKER_KEY_AREAS } from '../broker/config/broker-keys.ts'
-import { GROUP_KEYS } from '../broker/config/group-keys.ts'
+import { GROUP_KEYS, type GroupKeyRow } from '../broker/config/group-keys.ts'
 import { formatValue, type KeyRow } from '../broker/config/key-row.ts'
 import { KEYS_WITHOUT_EFFECT } from '../broker/config/other-keys.ts'
 import { TOPIC_KEYS, type TopicKeyRow } from '../broker/config/topic-keys.ts'
@@ -90,12 +90,12 @@ function topicTable(): string {
 }
 
 function groupTable(): string {
-  const lines = Object.entries(GROUP_KEYS).map(([key, row]) => [
+  const lines = Object.entries<GroupKeyRow>(GROUP_KEYS).map(([key, row]) => [
     `\`${key}\``,
     row.type,
     defaultOf(row),
     range(row),
-    `\`${row.broker}\``,
+    row.broker === undefined ? '' : `\`${row.broker}\``,
     explained(row),
   ])
   return table(['key', 'type', 'default', 'values', "the broker's key", 'description'], lines)

@@ -14,6 +14,7 @@ import { NETWORK_KEYS } from './keys/broker-network.ts'
 import { REPLICATION_KEYS } from './keys/broker-replication.ts'
 import { RETENTION_KEYS } from './keys/broker-retention.ts'
 import { CLUSTER_SECURITY_KEYS, LOGIN_KEYS, RIGHTS_KEYS } from './keys/broker-security.ts'
+import { SHARE_GROUP_KEYS } from './keys/broker-share-groups.ts'
 import { TIERING_KEYS } from './keys/broker-tiering.ts'
 import { TLS_KEYS } from './keys/broker-tls.ts'
 import { TOPIC_DEFAULT_KEYS } from './keys/broker-topics.ts'
@@ -36,6 +37,7 @@ export const BROKER_KEY_AREAS = {
   Replication: REPLICATION_KEYS,
   'Clients, quotas and groups': CLIENT_KEYS,
   'Groups of the consumer protocol': CONSUMER_GROUP_KEYS,
+  'Share groups': SHARE_GROUP_KEYS,
   Transactions: TRANSACTION_KEYS,
   'Without effect, for topics': BROKER_KEYS_WITHOUT_EFFECT,
 } as const
@@ -56,6 +58,7 @@ export const BROKER_KEYS = {
   ...REPLICATION_KEYS,
   ...CLIENT_KEYS,
   ...CONSUMER_GROUP_KEYS,
+  ...SHARE_GROUP_KEYS,
   ...TRANSACTION_KEYS,
   ...BROKER_KEYS_WITHOUT_EFFECT,
 } as const satisfies Readonly<Record<string, KeyRow>>

@@ -194,10 +194,13 @@ const TABLE: readonly KeysWithoutEffect[] = [
     keys: ['transaction.two.phase.commit.enable'],
   },
   {
-    why: 'groups of the classic and of the consumer protocol are always served, as Apache Kafka will from 5.0 on, where these keys are gone',
+    why: 'classic groups, consumer groups and share groups are always served, as Apache Kafka will from 5.0 on, where these keys are gone',
     keys: ['group.coordinator.rebalance.protocols', 'group.coordinator.new.enable'],
   },
-  { why: 'there are no share groups', keys: ['group.share.', 'share.'] },
+  {
+    why: 'share groups keep their state in __consumer_offsets, and have one assignor that runs at once',
+    keys: ['group.share.', 'share.'],
+  },
   { why: 'there are no Streams groups', keys: ['group.streams.'] },
   {
     why: 'the state of groups is written as it comes',

@@ -37,6 +37,7 @@ export const OWN_TOPIC_KEYS: readonly string[] = [
   ...Object.keys(TOPIC_BACKUP_KEYS),
   ...Object.keys(TOPIC_SCHEMAS_KEYS),
   ...Object.keys(TOPIC_MIRROR_KEYS),
+  'errors.deadletterqueue.group.enable',
 ]
 
 export const TOPIC_KEYS = {
@@ -255,6 +256,12 @@ export const TOPIC_KEYS = {
   ...TOPIC_TIERING_KEYS,
   ...TOPIC_BACKUP_KEYS,
   ...TOPIC_SCHEMAS_KEYS,
+  'errors.deadletterqueue.group.enable': {
+    type: 'boolean',
+    default: false,
+    broker: [],
+    doc: 'Whether share groups may write their dead letters to this topic.',
+  },
   ...TOPIC_MIRROR_KEYS,
   ...TOPIC_KEYS_WITHOUT_EFFECT,
 } as const satisfies Readonly<Record<string, TopicKeyRow>>

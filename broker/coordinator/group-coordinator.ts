@@ -16,12 +16,13 @@ import type { OffsetReader } from './groups/consumer/commit-rules.ts'
 import type { ConsumerGroupDescription } from './groups/consumer/description.ts'
 import type { ClassicDescription } from './groups/description.ts'
 import { ClusterTopics } from './groups/cluster-topics.ts'
-import { groupSettings, searchTopics } from './groups/group-settings.ts'
+import { groupSettings, searchTopics, shareGroupSettings } from './groups/group-settings.ts'
 import { GroupShard, type ListedGroup } from './groups/group-shard.ts'
 import type { GroupRequest } from './groups/live-group.ts'
 import type { CommitMessage, Replies, Request, TopicFilter } from './groups/messages.ts'
 import type { OffsetToCommit, OffsetOfGroup } from './groups/offset-store.ts'
 import type { CommittedOffsets, TopicPartition } from './groups/offsets.ts'
+import type { ShareGroups } from './groups/share/share-groups.ts'
 import { InternalTopic, type InternalTopicSpec } from './internal-topic.ts'
 import type { StateProducer } from './state-writer.ts'
 import { type StateReplicas, StateTopic } from './state-topic.ts'
@@ -198,6 +199,12 @@ export class GroupCoordinator {
     this.#shard(groupId)
   }
 
+  /** The share groups among which this one is, to use in this turn. Rejects like `untilServed`. */
+  async sharesOf(groupId: string): Promise<ShareGroups> {
+    await this.untilServed(groupId)
+    return this.#shard(groupId).shares
+  }
+
   /**
    * Describes a classic group for admin tools. Throws GROUP_ID_NOT_FOUND, NOT_COORDINATOR or
    * COORDINATOR_LOAD_IN_PROGRESS.
@@ -279,9 +286,9 @@ export class GroupCoordinator {
   }
 
   #forgetDeletedTopics({ deletedTopics }: ImageDelta): void {
-    for (const name of deletedTopics?.values() ?? []) {
+    for (const [id, name] of deletedTopics ?? []) {
       for (const shard of this.#shards.owners()) {
-        shard.forgetTopic(name).catch((error: unknown) => {
+        shard.forgetTopic(name, id).catch((error: unknown) => {
           this.#logger.warn({ topic: name, err: error }, 'offsets of a deleted topic could not be removed')
         })
       }
@@ -336,6 +343,7 @@ function createShards(
 ): StateTopic<GroupShard> {
   const { config, replicas, metadata, limits, clock, newUuid } = options
   const settings = groupSettings(config, metadata, topics, newUuid)
+  const shareSettings = shareGroupSettings(config, metadata, topics)
   const findTopics = (regexes: readonly string[], mayDescribe: TopicFilter) =>
     searchTopics(metadata, regexes, mayDescribe)
   return new StateTopic({
@@ -344,6 +352,7 @@ function createShards(
     createOwner: (index, append) =>
       new GroupShard({
         settings,
+        shareSettings,
         append,
         findTopics,
         limits,

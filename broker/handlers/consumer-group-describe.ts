@@ -59,7 +59,7 @@ function describe(groupId: string, tellsOperations: boolean, context: RequestCon
 }
 
 /** The error does not name the topic, because the client may not know of it. */
-function checkTopics(assignment: DescribedAssignment, { access, identity }: RequestContext): void {
+export function checkTopics(assignment: DescribedAssignment, { access, identity }: RequestContext): void {
   if (assignment.every(({ topicName }) => access.allows('describe', 'Topic', topicName))) return
   throw new KafkaError(
     'TOPIC_AUTHORIZATION_FAILED',
@@ -72,7 +72,7 @@ function toAnswer(assignment: DescribedAssignment) {
 }
 
 /** A described group without any data, for responses with an error. */
-export function nothingOf(groupId: string): Group {
+export function nothingOf(groupId: string): Omit<Group, 'members'> & { members: never[] } {
   return {
     errorCode: 0,
     groupId,

@@ -6,6 +6,7 @@
 import type { Config } from '../config/config.ts'
 import type { BrokerChannels } from '../coordinator/broker-channels.ts'
 import type { GroupCoordinator } from '../coordinator/group-coordinator.ts'
+import type { Shares } from '../coordinator/shares/shares.ts'
 import type { TransactionCoordinator } from '../coordinator/transaction-coordinator.ts'
 import type { TransactionVerification } from '../coordinator/transactions/verification.ts'
 import type { Encryption } from '../encryption/encryption.ts'
@@ -45,6 +46,7 @@ export interface BrokerParts {
   readonly departed: DepartedBrokers
   readonly replicas: ReplicaManager
   readonly groups: GroupCoordinator
+  readonly shares: Shares
   readonly transactions: TransactionCoordinator
   /** Connections to other brokers, for the coordinators. */
   readonly channels: BrokerChannels

@@ -9,6 +9,7 @@ import { AlterClientQuotas } from '../../common/protocol/apis/alter-client-quota
 import { AlterConfigs } from '../../common/protocol/apis/alter-configs.ts'
 import { AlterPartitionReassignments } from '../../common/protocol/apis/alter-partition-reassignments.ts'
 import { AlterReplicaLogDirs } from '../../common/protocol/apis/alter-replica-log-dirs.ts'
+import { AlterShareGroupOffsets } from '../../common/protocol/apis/alter-share-group-offsets.ts'
 import { AlterUserScramCredentials } from '../../common/protocol/apis/alter-user-scram-credentials.ts'
 import { ApiVersions } from '../../common/protocol/apis/api-versions.ts'
 import { ConsumerGroupDescribe } from '../../common/protocol/apis/consumer-group-describe.ts'
@@ -20,6 +21,7 @@ import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
 import { DeleteAcls } from '../../common/protocol/apis/delete-acls.ts'
 import { DeleteGroups } from '../../common/protocol/apis/delete-groups.ts'
 import { DeleteRecords } from '../../common/protocol/apis/delete-records.ts'
+import { DeleteShareGroupOffsets } from '../../common/protocol/apis/delete-share-group-offsets.ts'
 import { DeleteTopics } from '../../common/protocol/apis/delete-topics.ts'
 import { DescribeAcls } from '../../common/protocol/apis/describe-acls.ts'
 import { DescribeClientQuotas } from '../../common/protocol/apis/describe-client-quotas.ts'
@@ -30,6 +32,7 @@ import { DescribeGroups } from '../../common/protocol/apis/describe-groups.ts'
 import { DescribeLogDirs } from '../../common/protocol/apis/describe-log-dirs.ts'
 import { DescribeProducers } from '../../common/protocol/apis/describe-producers.ts'
 import { DescribeQuorum } from '../../common/protocol/apis/describe-quorum.ts'
+import { DescribeShareGroupOffsets } from '../../common/protocol/apis/describe-share-group-offsets.ts'
 import { DescribeTopicPartitions } from '../../common/protocol/apis/describe-topic-partitions.ts'
 import { DescribeTransactions } from '../../common/protocol/apis/describe-transactions.ts'
 import { DescribeUserScramCredentials } from '../../common/protocol/apis/describe-user-scram-credentials.ts'
@@ -57,6 +60,10 @@ import { Produce } from '../../common/protocol/apis/produce.ts'
 import { RenewDelegationToken } from '../../common/protocol/apis/renew-delegation-token.ts'
 import { SaslAuthenticate } from '../../common/protocol/apis/sasl-authenticate.ts'
 import { SaslHandshake } from '../../common/protocol/apis/sasl-handshake.ts'
+import { ShareAcknowledge } from '../../common/protocol/apis/share-acknowledge.ts'
+import { ShareFetch } from '../../common/protocol/apis/share-fetch.ts'
+import { ShareGroupDescribe } from '../../common/protocol/apis/share-group-describe.ts'
+import { ShareGroupHeartbeat } from '../../common/protocol/apis/share-group-heartbeat.ts'
 import { SyncGroup } from '../../common/protocol/apis/sync-group.ts'
 import { TxnOffsetCommit } from '../../common/protocol/apis/txn-offset-commit.ts'
 import { UpdateFeatures } from '../../common/protocol/apis/update-features.ts'
@@ -65,6 +72,7 @@ import { DescribeClients } from '../../common/protocol/describe-clients.ts'
 import type { KafkaError } from '../../common/protocol/errors.ts'
 import type { ElementLimits } from '../../common/protocol/reader.ts'
 import type { AnyApi, RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
+import { StoreShareState } from '../../common/protocol/share-state.ts'
 import {
   createAcls,
   createAclsFailed,
@@ -86,6 +94,13 @@ import {
 } from './alter-partition-reassignments.ts'
 import { alterReplicaLogDirs, alterReplicaLogDirsFailed } from './alter-replica-log-dirs.ts'
 import { apiVersions, apiVersionsFailed } from './api-versions.ts'
+import {
+  alteredShareOffsets,
+  alterShareGroupOffsets,
+  changeShareGroupOffsetsFailed,
+  deletedShareOffsets,
+  deleteShareGroupOffsets,
+} from './change-share-group-offsets.ts'
 import { consumerGroupDescribe, consumerGroupDescribeFailed } from './consumer-group-describe.ts'
 import { consumerGroupHeartbeat, consumerGroupHeartbeatFailed } from './consumer-group-heartbeat.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
@@ -113,6 +128,7 @@ import { describeGroups, describeGroupsFailed } from './describe-groups.ts'
 import { describeLogDirs, describeLogDirsFailed } from './describe-log-dirs.ts'
 import { describeProducers, describeProducersFailed } from './describe-producers.ts'
 import { describeQuorum, describeQuorumFailed } from './describe-quorum.ts'
+import { describeShareGroupOffsets, describeShareGroupOffsetsFailed } from './describe-share-group-offsets.ts'
 import { describeTopicPartitions, describeTopicPartitionsFailed } from './describe-topic-partitions.ts'
 import { describeTransactions, describeTransactionsFailed } from './describe-transactions.ts'
 import { electLeaders, electLeadersFailed } from './elect-leaders.ts'
@@ -139,8 +155,14 @@ import { offsetFetch, offsetFetchFailed } from './offset-fetch.ts'
 import { offsetForLeaderEpoch, offsetForLeaderEpochFailed } from './offset-for-leader-epoch.ts'
 import { OVERLAPS_UP_TO_BYTES, produce, produceFailed } from './produce.ts'
 import { saslAuthenticate, saslAuthenticateFailed, saslHandshake, saslHandshakeFailed } from './sasl.ts'
+import { shareAcknowledge } from './share-acknowledge.ts'
+import { shareFetch } from './share-fetch.ts'
+import { shareGroupDescribe, shareGroupDescribeFailed } from './share-group-describe.ts'
+import { shareGroupHeartbeat, shareGroupHeartbeatFailed } from './share-group-heartbeat.ts'
+import { storeShareState, storeShareStateFailed } from './store-share-state.ts'
 import * as audits from './support/audit-summaries.ts'
 import { demandOnCluster } from './support/rights.ts'
+import { shareRequestFailed } from './support/share-request.ts'
 import { syncGroup, syncGroupFailed } from './sync-group.ts'
 import { txnOffsetCommit, txnOffsetCommitFailed } from './txn-offset-commit.ts'
 import { updateFeatures, updateFeaturesFailed } from './update-features.ts'
@@ -185,7 +207,9 @@ const WITH_SHORT_LISTS: ReadonlySet<AnyApi> = new Set<AnyApi>([
   AddPartitionsToTxn,
   AlterClientQuotas,
   AlterReplicaLogDirs,
+  AlterShareGroupOffsets,
   DeleteRecords,
+  DeleteShareGroupOffsets,
   Fetch,
   JoinGroup,
   LeaveGroup,
@@ -302,6 +326,17 @@ const routes: readonly Route[] = [
   handle(LeaveGroup, 'in handler', leaveGroup, leaveGroupFailed),
   handle(ConsumerGroupHeartbeat, 'in handler', consumerGroupHeartbeat, consumerGroupHeartbeatFailed),
   handle(ConsumerGroupDescribe, 'in handler', consumerGroupDescribe, consumerGroupDescribeFailed),
+  handle(ShareGroupHeartbeat, 'in handler', shareGroupHeartbeat, shareGroupHeartbeatFailed),
+  handle(ShareGroupDescribe, 'in handler', shareGroupDescribe, shareGroupDescribeFailed),
+  handle(ShareFetch, 'in handler', shareFetch, shareRequestFailed),
+  handle(ShareAcknowledge, 'in handler', shareAcknowledge, shareRequestFailed),
+  handle(DescribeShareGroupOffsets, 'in handler', describeShareGroupOffsets, describeShareGroupOffsetsFailed),
+  handle(AlterShareGroupOffsets, 'in handler', alterShareGroupOffsets, changeShareGroupOffsetsFailed, {
+    audit: alteredShareOffsets,
+  }),
+  handle(DeleteShareGroupOffsets, 'in handler', deleteShareGroupOffsets, changeShareGroupOffsetsFailed, {
+    audit: deletedShareOffsets,
+  }),
   handle(DescribeGroups, 'in handler', describeGroups, describeGroupsFailed),
   handle(ListGroups, 'in handler', listGroups, listGroupsFailed),
   handle(DeleteGroups, 'in handler', deleteGroups, deleteGroupsFailed, { audit: audits.deletedGroups }),
@@ -368,6 +403,10 @@ export const OWN_ROUTES: ReadonlyMap<number, Route> = new Map([
   [
     NotePositions.key,
     handle(NotePositions, { cluster: 'clusterAction' }, notePositions, notePositionsFailed),
+  ],
+  [
+    StoreShareState.key,
+    handle(StoreShareState, { cluster: 'clusterAction' }, storeShareState, storeShareStateFailed),
   ],
   [DrainLeaders.key, handle(DrainLeaders, { cluster: 'clusterAction' }, drainLeaders, drainLeadersFailed)],
   [

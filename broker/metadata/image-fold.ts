@@ -434,6 +434,7 @@ function brokerImage(
     ...(logEnds !== undefined && { logEnds }),
     ...(value.stalled && { stalled: true }),
     ...(value.canDrain && { canDrain: true }),
+    ...(value.hasShareGroups && { hasShareGroups: true }),
     ...(value.hasTopicKeys && { hasTopicKeys: true }),
     ...(value.missingKeys && { missingKeys: value.missingKeys }),
     revision: unreadable.modRevision,

@@ -126,6 +126,7 @@ export interface BrokerValue extends Pick<
   | 'logEnds'
   | 'hasTopicKeys'
   | 'canDrain'
+  | 'hasShareGroups'
   | 'missingKeys'
 > {
   /** undefined: since this registration. */
@@ -161,6 +162,7 @@ export function encodeBroker(broker: BrokerValue): string {
     ...(completeSince === undefined ? {} : { complete_since: completeSince }),
     ...(logEnds === undefined || logEnds.size === 0 ? {} : { log_ends: encodeLogEnds(logEnds) }),
     ...(broker.canDrain && { can_drain: true }),
+    ...(broker.hasShareGroups && { share_groups: true }),
     ...(broker.hasTopicKeys && { topic_keys: true }),
     ...(broker.missingKeys?.length ? { missing_keys: broker.missingKeys } : {}),
   })
@@ -184,6 +186,7 @@ export function decodeBroker(text: string): BrokerValue {
     completeSince: typeof value['complete_since'] === 'number' ? value['complete_since'] : undefined,
     ...(value['log_ends'] === undefined ? {} : { logEnds: decodeLogEnds(value['log_ends']) }),
     ...(value['can_drain'] === true && { canDrain: true }),
+    ...(value['share_groups'] === true && { hasShareGroups: true }),
     ...(value['topic_keys'] === true && { hasTopicKeys: true }),
     ...(value['missing_keys'] !== undefined && { missingKeys: decodeMissingKeys(value['missing_keys']) }),
     timestampMs: Number(value['timestamp']),

@@ -349,6 +349,7 @@ export class Registration {
       completeSince: this.#completeSince,
       logEnds: this.#logEnds,
       hasTopicKeys: true,
+      hasShareGroups: true,
       missingKeys: this.#missingKeys,
       timestampMs: clock.now(),
     })

@@ -29,6 +29,8 @@ export interface PartitionFetch {
   readonly minOneBatch: boolean
   /** Only find out how many bytes there are, and read no records. */
   readonly sizeOnly?: boolean
+  /** The caller looks at the batches, so they must not stay in the log until the response is sent. */
+  readonly wantsBuffer?: boolean
   /** Gives the memory for the records. Without it, they get memory of their own. */
   readonly lend?: ((sizeBytes: number) => Buffer) | undefined
   /** The follower that reads, up to the log end. undefined for a consumer, which reads up to the high watermark. */
@@ -276,7 +278,8 @@ function readRecords(
   const options = { upTo, minOneBatch, lend }
   if (replica !== undefined || request.wantsSealed === true) return log.read(offset, maxBytes, options)
   if (!log.sealing.isUsed) {
-    return pastEmptied(log, log.readOrLeave(offset, maxBytes, options), request, options)
+    const first = log[request.wantsBuffer ? 'read' : 'readOrLeave'](offset, maxBytes, options)
+    return pastEmptied(log, first, request, options)
   }
   const limits = { offset, maxBytes: Math.min(maxBytes, MAX_OPENED_BYTES) }
   const unlent = { upTo, minOneBatch }

@@ -8,6 +8,7 @@ import path from 'node:path'
 import { type Config, loadConfig } from '../../broker/config/config.ts'
 import type { BrokerChannels } from '../../broker/coordinator/broker-channels.ts'
 import type { GroupCoordinator } from '../../broker/coordinator/group-coordinator.ts'
+import type { Shares } from '../../broker/coordinator/shares/shares.ts'
 import type { TransactionCoordinator } from '../../broker/coordinator/transaction-coordinator.ts'
 import type { TransactionVerification } from '../../broker/coordinator/transactions/verification.ts'
 import type { Encryption } from '../../broker/encryption/encryption.ts'
@@ -172,6 +173,7 @@ export async function openParts(options: PartsOptions = {}): Promise<OneBrokerPa
         encryption: {} as Encryption,
         departed: {} as DepartedBrokers,
         groups: {} as GroupCoordinator,
+        shares: {} as Shares,
         transactions: {} as TransactionCoordinator,
         channels: {} as BrokerChannels,
         quickChannels: {} as BrokerChannels,

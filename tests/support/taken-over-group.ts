@@ -3,7 +3,7 @@
  * coordinator then answers the member by the log of `__consumer_offsets`.
  */
 import { ClusterTopics } from '../../broker/coordinator/groups/cluster-topics.ts'
-import { groupSettings } from '../../broker/coordinator/groups/group-settings.ts'
+import { groupSettings, shareGroupSettings } from '../../broker/coordinator/groups/group-settings.ts'
 import { GroupShard } from '../../broker/coordinator/groups/group-shard.ts'
 import type { ConsumerHeartbeatReply } from '../../broker/coordinator/groups/messages.ts'
 import { ConsumerGroupHeartbeat } from '../../common/protocol/apis/consumer-group-heartbeat.ts'
@@ -74,6 +74,7 @@ export async function heartbeatHere(
   seen.seeBrokers({ brokers: new Map([[1, { ...metadata.image.brokers.get(1)!, rack }]]) })
   const shard = new GroupShard({
     settings: groupSettings(storageConfig, metadata, seen, () => 'new'),
+    shareSettings: shareGroupSettings(storageConfig, metadata, seen),
     append: () => Promise.resolve(0),
     findTopics: () => Promise.resolve({ resolved: new Map(), version: 0 }),
     clock: new ManualClock(),

@@ -3,7 +3,7 @@
  * as int16, and a value with its version as int16. A null value deletes the key.
  *
  * Key types 0 and 1 are committed offsets, which offset-records.ts writes. Type 2 is a classic group.
- * consumer/records.ts has the types of consumer groups.
+ * consumer/records.ts has the types of consumer groups, and share/records.ts our own types for share groups.
  */
 import {
   GroupMetadataKey,
@@ -16,6 +16,7 @@ import { ByteWriter } from '../../../common/protocol/writer.ts'
 import type { PlainRecord } from '../../../common/protocol/plain-batch.ts'
 import { decodeConsumerRecord, encodeConsumerRecord } from './consumer/records.ts'
 import { decodeOffsetValue, OFFSET_KEY, type OffsetValue } from './offset-records.ts'
+import { decodeShareRecord, type ShareRecord } from './share/records.ts'
 import type { GroupStateRecord, StoredGroup } from './state-records.ts'
 
 /** Usually enough for a key. Larger keys need a second allocation. */
@@ -34,6 +35,7 @@ export type GroupRecord =
       readonly value: OffsetValue | null
     }
   | { readonly kind: 'group'; readonly group: string; readonly record: GroupStateRecord }
+  | { readonly kind: 'share'; readonly record: ShareRecord }
   /** A record type of another release or feature, which this release does not know. */
   | { readonly kind: 'unknown'; readonly keyType: number }
 
@@ -76,6 +78,8 @@ export function decodeGroupRecord({ key, value }: PlainRecord): GroupRecord {
     const record = { kind: 'classic', value: value === null ? null : decodeGroup(value) } as const
     return { kind: 'group', group, record }
   }
+  const share = decodeShareRecord(keyType, reader, value)
+  if (share !== undefined) return { kind: 'share', record: share }
   const decoded = decodeConsumerRecord(keyType, reader, value)
   return decoded === undefined ? { kind: 'unknown', keyType } : { kind: 'group', ...decoded }
 }

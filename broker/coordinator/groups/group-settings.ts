@@ -1,6 +1,6 @@
 /** Collects the settings of groups from the broker's config, the groups' own configs and the metadata. */
 import type { Config } from '../../config/config.ts'
-import { groupSetting } from '../../config/group-keys.ts'
+import { type GroupKey, groupSetting } from '../../config/group-keys.ts'
 import type { ClusterMetadata } from '../../metadata/cluster-metadata.ts'
 import type { ClusterTopics } from './cluster-topics.ts'
 import type { Assignor } from './consumer/assignors/assignor.ts'
@@ -9,6 +9,8 @@ import { uniformAssignor } from './consumer/assignors/uniform-assignor.ts'
 import type { ConsumerGroupSettings, MixedGroupSettings } from './consumer/settings.ts'
 import { checkTopicRegex, findTopics, type FoundTopics } from './consumer/topic-regexes.ts'
 import type { TopicFilter } from './messages.ts'
+import type { ShareGroupSettings } from './share/share-groups.ts'
+import { shareSettings } from '../shares/share-settings.ts'
 import { namesWithoutCanary } from '../../../common/canary.ts'
 
 const ASSIGNORS = {
@@ -36,7 +38,7 @@ export function groupSettings(
 
 function consumerSettings(config: Config, metadata: Metadata, topics: ClusterTopics): ConsumerGroupSettings {
   const settingOf =
-    (key: Parameters<typeof groupSetting>[2]) =>
+    (key: GroupKey & `consumer.${string}`) =>
     (groupId: string): number =>
       groupSetting(config, metadata.image.groupConfigs.get(groupId), key)
   const policy = config.get('group.consumer.migration.policy').toLowerCase()
@@ -53,6 +55,22 @@ function consumerSettings(config: Config, metadata: Metadata, topics: ClusterTop
     },
     topics: () => topics.view(),
     checkRegex: checkTopicRegex,
+  }
+}
+
+export function shareGroupSettings(
+  config: Config,
+  metadata: Metadata,
+  topics: ClusterTopics,
+): ShareGroupSettings {
+  return {
+    of: shareSettings(config, (groupId) => metadata.image.groupConfigs.get(groupId)),
+    maxSize: config.get('group.share.max.size'),
+    topics: () => topics.view(),
+    leaderEpochOf(topicId, partition) {
+      const { topics: byName, topicNames } = metadata.image
+      return byName.get(topicNames.get(topicId) ?? '')?.partitions[partition]?.leaderEpoch
+    },
   }
 }
 

@@ -23,6 +23,7 @@ import type { Replies, Request } from './messages.ts'
 import { expiredOffsets, type ExpiryView } from './offset-expiry.ts'
 import { OffsetStore, type OffsetToCommit, type OffsetOfGroup } from './offset-store.ts'
 import type { CommittedOffsets, TopicPartition } from './offsets.ts'
+import { ShareGroups, type ShareGroupSettings } from './share/share-groups.ts'
 import { CONSUMER } from './subscriptions.ts'
 import { type StoredState, StoredStates } from './stored-state.ts'
 import { LAST_RATIO, type StateLimits, type StateUse } from '../../config/state-limits.ts'
@@ -37,10 +38,13 @@ const LIVE_BYTES = 3_800
 const MEMBER_BYTES = 1_500
 
 /** The properties of a group that ListGroups returns. */
-export type ListedGroup = Pick<GroupMachine, 'id' | 'kind' | 'state' | 'protocolType'>
+export type ListedGroup = Pick<GroupMachine, 'id' | 'state' | 'protocolType'> & {
+  readonly kind: GroupMachine['kind'] | 'Share'
+}
 
 export interface GroupShardOptions {
   readonly settings: MixedGroupSettings
+  readonly shareSettings: ShareGroupSettings
   readonly append: AppendState
   /** Finds the topics that match these regular expressions. Does not reject. */
   readonly findTopics: LiveGroupOptions['findTopics']
@@ -50,6 +54,8 @@ export interface GroupShardOptions {
 }
 
 export class GroupShard implements StateOwner {
+  /** They have nothing in common with the other groups but the ids. */
+  readonly shares: ShareGroups
   readonly #options: GroupShardOptions
   /** Groups with a state machine. */
   readonly #groups = new Map<string, LiveGroup>()
@@ -66,8 +72,18 @@ export class GroupShard implements StateOwner {
 
   constructor(options: GroupShardOptions) {
     this.#options = options
-    const { append } = options
+    const { append, limits, shareSettings } = options
     this.#offsets = new OffsetStore(append, (id, user) => this.#count(id, user))
+    this.shares = new ShareGroups({
+      ...options,
+      settings: shareSettings,
+      isTaken: (id) => this.has(id),
+      mustHaveRoom: (id, user, isNewGroup) => {
+        if (limits && (isNewGroup || limits.ratio('groups') >= LAST_RATIO))
+          limits.mustHaveRoom('groups', this.#holders.keysOf(id, user))
+      },
+      onChange: (id, user) => this.#count(id, user),
+    })
   }
 
   replay(record: PlainRecord, logOffset: number, producerId: number): void {
@@ -76,6 +92,8 @@ export class GroupShard implements StateOwner {
       this.#unknownKeyTypes.add(decoded.keyType)
     } else if (decoded.kind === 'offset') {
       this.#offsets.replay(decoded, logOffset, producerId)
+    } else if (decoded.kind === 'share') {
+      this.shares.replay(decoded.record)
     } else {
       this.#stored.apply(decoded.group, decoded.record)
       this.#count(decoded.group)
@@ -87,6 +105,7 @@ export class GroupShard implements StateOwner {
     if (this.#unknownKeyTypes.size > 0) {
       logger.warn({ keyTypes: [...this.#unknownKeyTypes] }, 'records of unknown types were passed over')
     }
+    this.shares.start()
     void this.#openStored()
   }
 
@@ -105,6 +124,7 @@ export class GroupShard implements StateOwner {
 
   stop(): void {
     this.#isStopped = true
+    this.shares.stop()
     for (const group of this.#groups.values()) group.unload()
     this.#groups.clear()
   }
@@ -116,6 +136,7 @@ export class GroupShard implements StateOwner {
     signal?: AbortSignal,
     user?: string,
   ): Promise<Replies[Kind]> {
+    if (this.#isShareGroup(groupId)) throw isShareGroup(groupId, request.kind)
     if (!this.has(groupId) && isJoining(request))
       this.#options.limits?.mustHaveRoom('groups', this.#holders.keysOf(groupId, user))
     const reply = this.#open(groupId).ask(request, signal)
@@ -125,16 +146,17 @@ export class GroupShard implements StateOwner {
 
   /** Returns NONE, or the error that says why this member may not commit offsets now. */
   checkCommit(groupId: string, request: GroupRequest<'commit'>): ErrorName {
-    return this.#open(groupId).checkCommit(request)
+    return this.#isShareGroup(groupId) ? 'GROUP_ID_NOT_FOUND' : this.#open(groupId).checkCommit(request)
   }
 
   get use(): StateUse {
     const offsets = this.#offsets.use
     let bytes = offsets.bytes + this.#groups.size * LIVE_BYTES + this.#stored.size * STORED_BYTES
     for (const { machine } of this.#groups.values()) bytes += machine.memberCount * MEMBER_BYTES
+    for (const group of this.shares.all.values()) bytes += group.bytes
     // Most groups have both state and offsets. An exact count would take too long.
     return {
-      entries: Math.max(offsets.entries, this.#groups.size + this.#stored.size),
+      entries: Math.max(offsets.entries, this.#groups.size + this.#stored.size) + this.shares.all.size,
       bytes,
       holders: this.#holders.byKey,
     }
@@ -154,6 +176,7 @@ export class GroupShard implements StateOwner {
   }
 
   #bytesOf(groupId: string): number {
+    if (this.#isShareGroup(groupId)) return this.shares.get(groupId).bytes
     const live = this.#groups.get(groupId)
     const offsetBytes = this.#offsets.has(groupId) ? groupId.length + this.#offsets.of(groupId).bytes : 0
     if (live !== undefined) return offsetBytes + LIVE_BYTES + live.machine.memberCount * MEMBER_BYTES
@@ -170,6 +193,11 @@ export class GroupShard implements StateOwner {
 
   has(groupId: string): boolean {
     return this.#hasState(groupId) || this.#offsets.has(groupId)
+  }
+
+  /** An earlier release may have given a share group's id to another group. That one counts until it is deleted. */
+  #isShareGroup(groupId: string): boolean {
+    return this.shares.all.has(groupId) && !this.has(groupId)
   }
 
   #hasState(groupId: string): boolean {
@@ -189,6 +217,8 @@ export class GroupShard implements StateOwner {
     for (const id of this.#groupIds()) {
       if (this.#hasState(id)) tell(listed(this.machine(id)!))
       else if (this.#offsets.has(id)) tell(groupWithoutMembers(id))
+      else if (this.shares.all.has(id))
+        tell({ id, kind: 'Share', state: this.shares.get(id).state, protocolType: 'share' })
       if (turns.isOver()) await turns.next()
       if (this.#isStopped) return
     }
@@ -197,7 +227,7 @@ export class GroupShard implements StateOwner {
   /** Every group id once. The ids are copied first, because groups can be created and deleted between turns. */
   *#groupIds(): Generator<string> {
     const withState = [...this.#groups.keys(), ...this.#stored.groupIds()]
-    const others = [...this.#emptied, ...this.#offsets.groupIds()]
+    const others = [...this.#emptied, ...this.#offsets.groupIds(), ...this.shares.all.keys()]
     const given = new Set<string>()
     for (const ids of [withState, others])
       for (const id of ids) {
@@ -213,7 +243,9 @@ export class GroupShard implements StateOwner {
     if (machine instanceof ClassicGroup) return machine.describe()
     throw new KafkaError(
       'GROUP_ID_NOT_FOUND',
-      machine === undefined ? `Group ${groupId} not found.` : `Group ${groupId} is not a classic group.`,
+      machine === undefined && !this.#isShareGroup(groupId)
+        ? `Group ${groupId} not found.`
+        : `Group ${groupId} is not a classic group.`,
     )
   }
 
@@ -223,7 +255,9 @@ export class GroupShard implements StateOwner {
     if (machine instanceof ConsumerGroup) return machine.describe()
     throw new KafkaError(
       'GROUP_ID_NOT_FOUND',
-      machine === undefined ? `Group ${groupId} not found.` : `Group ${groupId} is not a consumer group.`,
+      machine === undefined && !this.#isShareGroup(groupId)
+        ? `Group ${groupId} not found.`
+        : `Group ${groupId} is not a consumer group.`,
     )
   }
 
@@ -237,6 +271,7 @@ export class GroupShard implements StateOwner {
    * or another KafkaError if the tombstones cannot be stored. If a member joins meanwhile, the group stays.
    */
   async deleteGroup(groupId: string): Promise<void> {
+    if (this.#isShareGroup(groupId)) return await this.shares.delete(groupId)
     const machine = this.#existing(groupId)
     if (machine.state !== 'Empty') {
       throw new KafkaError('NON_EMPTY_GROUP', `group "${groupId}" is ${machine.state}`)
@@ -343,8 +378,8 @@ export class GroupShard implements StateOwner {
   }
 
   /** Deletes the committed offsets of a topic that has been deleted. */
-  async forgetTopic(topic: string): Promise<void> {
-    await this.#offsets.forgetTopic(topic)
+  async forgetTopic(topic: string, topicId: string): Promise<void> {
+    await Promise.all([this.#offsets.forgetTopic(topic), this.shares.forgetTopic(topicId)])
   }
 
   offsetsOfTopic(topic: string, topicId: string): OffsetOfGroup[] {
@@ -391,6 +426,16 @@ function listed({ id, kind, state, protocolType }: GroupMachine): ListedGroup {
 
 function groupWithoutMembers(id: string): ListedGroup {
   return { id, kind: 'Classic', state: 'Empty', protocolType: null }
+}
+
+function isShareGroup(groupId: string, kind: Request['kind']): KafkaError {
+  const error =
+    kind === 'join'
+      ? 'INCONSISTENT_GROUP_PROTOCOL'
+      : kind === 'consumer-heartbeat'
+        ? 'GROUP_ID_NOT_FOUND'
+        : 'UNKNOWN_MEMBER_ID'
+  return new KafkaError(error, `"${groupId}" is a share group. Use a share consumer, or another group id`)
 }
 
 function isJoining({ kind }: GroupRequest<Request['kind']>): boolean {

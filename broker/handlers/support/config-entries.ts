@@ -4,7 +4,7 @@
  */
 import { BROKER_KEYS } from '../../config/broker-keys.ts'
 import type { Config, GivenSource, TopicConfig } from '../../config/config.ts'
-import { GROUP_KEYS } from '../../config/group-keys.ts'
+import { GROUP_KEYS, type GroupKeyRow } from '../../config/group-keys.ts'
 import { type ConfigValue, formatValue, type KeyRow, type KeyType } from '../../config/key-row.ts'
 import { rowWithoutEffect } from '../../config/keys/kafka-without-effect.ts'
 import { rowOfSetting } from '../../config/listener-keys.ts'
@@ -99,16 +99,18 @@ function givenSynonyms(config: Config, key: string): ConfigSynonym[] {
 /** All settings of a group, sorted by name. `settings` has the group's own. */
 export function groupEntries(config: Config, settings: Settings): ConfigEntry[] {
   return Object.entries(GROUP_KEYS)
-    .map(([name, row]): ConfigEntry => {
+    .map(([name, row]: [string, GroupKeyRow]): ConfigEntry => {
       const own = settings.get(name)
-      const { default: fallback, type }: KeyRow = BROKER_KEYS[row.broker]
-      const inherited = [
-        ...givenSynonyms(config, row.broker),
-        { name: row.broker, value: formatValue(fallback, type), source: SOURCE.default },
-      ]
-      const synonyms =
-        own === undefined ? inherited : [{ name, value: own, source: SOURCE.group }, ...inherited]
-      const [{ value, source: configSource }] = synonyms as [ConfigSynonym, ...ConfigSynonym[]]
+      const synonyms: ConfigSynonym[] = own === undefined ? [] : [{ name, value: own, source: SOURCE.group }]
+      if (row.broker !== undefined) {
+        const { default: fallback, type }: KeyRow = BROKER_KEYS[row.broker]
+        const last = { name: row.broker, value: formatValue(fallback, type), source: SOURCE.default }
+        synonyms.push(...givenSynonyms(config, row.broker), last)
+      }
+      const { value, source: configSource } = synonyms[0] ?? {
+        value: formatValue(row.default, row.type),
+        source: SOURCE.default,
+      }
       return { ...entryOf(name, row, null), value, readOnly: false, configSource, synonyms }
     })
     .toSorted(byName)

@@ -3,7 +3,7 @@
  * name). AlterConfigs and IncrementalAlterConfigs compute the new settings and pass them to this file.
  */
 import { whyRefused } from '../../config/dynamic-settings.ts'
-import { checkGroupSettings, GROUP_KEYS, isGroupKey } from '../../config/group-keys.ts'
+import { checkGroupSettings, GROUP_KEYS, groupSetting, isGroupKey } from '../../config/group-keys.ts'
 import type { KeyRow } from '../../config/key-row.ts'
 import { whyIgnored } from '../../config/ignored-key.ts'
 import { rowOfSetting } from '../../config/listener-keys.ts'
@@ -224,13 +224,17 @@ function topicResource(name: string, context: RequestContext): Resource {
 }
 
 /** A group can have settings before it exists. */
-function groupResource(name: string, { config }: RequestContext): Resource {
+function groupResource(name: string, context: RequestContext): Resource {
   checkGroupName(name)
   return {
     key: groupConfigKey(name),
     rowOf: (key) => (isGroupKey(key) ? GROUP_KEYS[key] : undefined),
-    check: (_changed, all) => {
-      checkGroupSettings(config, all)
+    check: (settings, all) => {
+      checkGroupSettings(context.config, all)
+      // The brokers write dead letters with their own rights.
+      const letters = groupSetting(context.config, all, 'errors.deadletterqueue.topic.name')
+      if (letters !== '' && settings.some(([key]) => key.startsWith('errors.deadletterqueue.')))
+        demand(context, 'write', 'Topic', letters)
       return []
     },
     guards: () => [],

@@ -14,6 +14,9 @@ const NORMAL: ReadonlySet<string> = new Set<ErrorName>([
   'FETCH_SESSION_ID_NOT_FOUND',
   'INVALID_FETCH_SESSION_EPOCH',
   'FETCH_SESSION_TOPIC_ID_ERROR',
+  'SHARE_SESSION_NOT_FOUND',
+  'INVALID_SHARE_SESSION_EPOCH',
+  'FENCED_STATE_EPOCH',
   'TOPIC_ALREADY_EXISTS',
   'ELECTION_NOT_NEEDED',
   'NO_REASSIGNMENT_IN_PROGRESS',
@@ -147,7 +150,10 @@ function namesIn(
   const topicId = textIn(path, 'topicId')
   return {
     topic:
-      textIn(path, 'topic') ?? textIn(path, 'name') ?? (topicId && metadata.image.topicNames.get(topicId)),
+      textIn(path, 'topic') ??
+      textIn(path, 'topicName') ??
+      textIn(path, 'name') ??
+      (topicId && metadata.image.topicNames.get(topicId)),
     group: isOfGroup ? key : textIn(path, 'groupId'),
     transactionalId: isOfGroup ? undefined : (key ?? textIn(path, 'transactionalId')),
   }

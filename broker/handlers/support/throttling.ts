@@ -1,6 +1,7 @@
 /** Applies a client's quotas to one request. */
 import { Fetch } from '../../../common/protocol/apis/fetch.ts'
 import { Produce } from '../../../common/protocol/apis/produce.ts'
+import { ShareFetch } from '../../../common/protocol/apis/share-fetch.ts'
 import type { RequestContext } from '../context.ts'
 import type { Route } from '../registry.ts'
 import type { QuotaName } from './quotas.ts'
@@ -38,7 +39,9 @@ export function throttled(
 
 function quotaOf({ api }: Route): QuotaName {
   if (api.key === Produce.key) return 'producer_byte_rate'
-  return api.key === Fetch.key ? 'consumer_byte_rate' : 'controller_mutation_rate'
+  return api.key === Fetch.key || api.key === ShareFetch.key
+    ? 'consumer_byte_rate'
+    : 'controller_mutation_rate'
 }
 
 /** Followers put their broker id into their requests. Any other client can do that too. */

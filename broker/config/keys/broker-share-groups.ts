@@ -1,0 +1,117 @@
+/** Keys for share groups (KIP-932), whose members share the records of a partition. */
+import type { KeyRow } from '../key-row.ts'
+
+export const SHARE_GROUP_KEYS = {
+  'group.share.record.lock.duration.ms': {
+    type: 'int',
+    default: 30_000,
+    min: 1000,
+    max: 3_600_000,
+    doc: 'Time for which a member of a share group holds a record, in milliseconds. Unless it acknowledges the record or renews the lock, the record is then delivered again. A group can override this value with share.record.lock.duration.ms.',
+  },
+  'group.share.min.record.lock.duration.ms': {
+    type: 'int',
+    default: 15_000,
+    min: 1000,
+    max: 30_000,
+    doc: 'Minimum value that a group can set for share.record.lock.duration.ms, in milliseconds.',
+  },
+  'group.share.max.record.lock.duration.ms': {
+    type: 'int',
+    default: 60_000,
+    min: 30_000,
+    max: 3_600_000,
+    doc: 'Maximum value that a group can set for share.record.lock.duration.ms, in milliseconds.',
+  },
+  'group.share.delivery.count.limit': {
+    type: 'int',
+    default: 5,
+    min: 2,
+    max: 10,
+    doc: 'How often a share group gets a record at most. After that, the record becomes a dead letter or is discarded. A group can override this value with share.delivery.count.limit.',
+  },
+  'group.share.min.delivery.count.limit': {
+    type: 'int',
+    default: 2,
+    min: 2,
+    max: 5,
+    doc: 'Minimum value that a group can set for share.delivery.count.limit.',
+  },
+  'group.share.max.delivery.count.limit': {
+    type: 'int',
+    default: 10,
+    min: 5,
+    max: 25,
+    doc: 'Maximum value that a group can set for share.delivery.count.limit.',
+  },
+  'group.share.partition.max.record.locks': {
+    type: 'int',
+    default: 2000,
+    min: 100,
+    max: 10_000,
+    doc: 'How many offsets of a partition a share group can work on, counted from its oldest unfinished record. A group can override this value with share.partition.max.record.locks.',
+  },
+  'group.share.min.partition.max.record.locks': {
+    type: 'int',
+    default: 100,
+    min: 100,
+    max: 2000,
+    doc: 'Minimum value that a group can set for share.partition.max.record.locks.',
+  },
+  'group.share.max.partition.max.record.locks': {
+    type: 'int',
+    default: 4000,
+    min: 2000,
+    max: 10_000,
+    doc: 'Maximum value that a group can set for share.partition.max.record.locks.',
+  },
+  'group.share.session.timeout.ms': {
+    type: 'int',
+    default: 45_000,
+    min: 1,
+    doc: 'Time without a heartbeat after which the broker removes a member from its share group, in milliseconds. A group can override this value with share.session.timeout.ms.',
+  },
+  'group.share.min.session.timeout.ms': {
+    type: 'int',
+    default: 45_000,
+    min: 1,
+    doc: 'Minimum value that a group can set for share.session.timeout.ms, in milliseconds.',
+  },
+  'group.share.max.session.timeout.ms': {
+    type: 'int',
+    default: 60_000,
+    min: 1,
+    doc: 'Maximum value that a group can set for share.session.timeout.ms, in milliseconds.',
+  },
+  'group.share.heartbeat.interval.ms': {
+    type: 'int',
+    default: 5000,
+    min: 1,
+    doc: 'Time between two heartbeats of a member of a share group, in milliseconds. A group can override this value with share.heartbeat.interval.ms.',
+  },
+  'group.share.min.heartbeat.interval.ms': {
+    type: 'int',
+    default: 5000,
+    min: 1,
+    doc: 'Minimum value that a group can set for share.heartbeat.interval.ms, in milliseconds.',
+  },
+  'group.share.max.heartbeat.interval.ms': {
+    type: 'int',
+    default: 15_000,
+    min: 1,
+    doc: 'Maximum value that a group can set for share.heartbeat.interval.ms, in milliseconds.',
+  },
+  'group.share.max.size': {
+    type: 'int',
+    default: 200,
+    min: 1,
+    max: 1000,
+    doc: 'Maximum number of members in a share group.',
+  },
+  'group.share.max.share.sessions': {
+    type: 'int',
+    default: 2000,
+    min: 1,
+    doc: 'Maximum number of share consumers that fetch from this broker at the same time.',
+  },
+} as const satisfies Readonly<Record<string, KeyRow>>

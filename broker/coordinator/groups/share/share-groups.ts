@@ -1,0 +1,243 @@
+/** The share groups of one partition of `__consumer_offsets`, while this broker leads it. */
+import { KafkaError } from '../../../../common/protocol/errors.ts'
+import { PlainBatch } from '../../../../common/protocol/plain-batch.ts'
+import type { RequestOf } from '../../../../common/protocol/schema.ts'
+import type { ShareProgress, StoreShareState } from '../../../../common/protocol/share-state.ts'
+import type { Clock } from '../../../../common/runtime/clock.ts'
+import type { Logger } from '../../../../common/runtime/logger.ts'
+import { NO_PROGRESS } from '../../shares/record-states.ts'
+import type { ShareSettings } from '../../shares/share-settings.ts'
+import type { AppendState } from '../../state-writer.ts'
+import type { TopicsView } from '../consumer/topics-view.ts'
+import { GroupTimers } from '../group-timers.ts'
+import type { ShareAssignment } from './assignor.ts'
+import { encodeShareRecord, type ShareRecord, type StoredPartition } from './records.ts'
+import {
+  JOIN_EPOCH,
+  LEAVE_EPOCH,
+  type PartitionOfGroup,
+  ShareGroup,
+  type ShareHeartbeat,
+} from './share-group.ts'
+
+export type StateEntry = RequestOf<typeof StoreShareState>['entries'][number]
+
+export interface ShareGroupSettings {
+  readonly of: (groupId: string) => ShareSettings
+  readonly maxSize: number
+  readonly topics: () => TopicsView
+  /** Undefined if the partition does not exist. */
+  readonly leaderEpochOf: (topicId: string, partition: number) => number | undefined
+}
+
+export interface ShareGroupsOptions {
+  readonly settings: ShareGroupSettings
+  readonly append: AppendState
+  /** Whether a group of another kind has this id. */
+  readonly isTaken: (groupId: string) => boolean
+  /** Throws if the limits of state refuse a new group, or a new partition of a group. */
+  readonly mustHaveRoom: (groupId: string, user: string | undefined, isNewGroup: boolean) => void
+  readonly onChange: (groupId: string, user: string | undefined) => void
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+export interface ShareHeartbeatReply {
+  readonly memberEpoch: number
+  readonly heartbeatIntervalMs: number
+  /** null: unchanged. */
+  readonly assignment: ShareAssignment | null
+}
+
+export class ShareGroups {
+  readonly #options: ShareGroupsOptions
+  readonly #groups = new Map<string, ShareGroup>()
+  /** The sessions of the members. */
+  readonly #timers: GroupTimers
+
+  constructor(options: ShareGroupsOptions) {
+    this.#options = options
+    this.#timers = new GroupTimers(options.clock, (name) =>
+      this.#timeOut(...(JSON.parse(name) as [string, string])),
+    )
+  }
+
+  get all(): ReadonlyMap<string, ShareGroup> {
+    return this.#groups
+  }
+
+  replay(record: ShareRecord): void {
+    const id = record.key.group
+    if (record.value !== null && !this.#groups.has(id)) this.#groups.set(id, new ShareGroup(id))
+    const group = this.#groups.get(id)
+    group?.apply(record)
+    if (record.kind === 'group' && record.value === null) this.#groups.delete(id)
+    this.#options.onChange(id, group?.user || undefined)
+  }
+
+  start(): void {
+    for (const { id, members } of this.#groups.values())
+      for (const memberId of members.keys()) this.#keepAlive(id, memberId)
+  }
+
+  stop(): void {
+    this.#timers.cancelAll()
+  }
+
+  /** Throws GROUP_ID_NOT_FOUND. */
+  get(groupId: string): ShareGroup {
+    this.#mustBeFree(groupId)
+    const group = this.#groups.get(groupId)
+    if (group !== undefined) return group
+    throw new KafkaError('GROUP_ID_NOT_FOUND', `Group ${groupId} not found.`)
+  }
+
+  #mustBeFree(groupId: string): void {
+    if (this.#options.isTaken(groupId))
+      throw new KafkaError('GROUP_ID_NOT_FOUND', `Group ${groupId} is not a share group.`)
+  }
+
+  #getOrCreate(groupId: string, user: string | undefined): ShareGroup {
+    this.#mustBeFree(groupId)
+    if (!this.#groups.has(groupId)) {
+      this.#options.mustHaveRoom(groupId, user, true)
+      this.#groups.set(groupId, Object.assign(new ShareGroup(groupId), { user: user ?? '' }))
+    }
+    return this.#groups.get(groupId)!
+  }
+
+  async heartbeat(groupId: string, request: ShareHeartbeat): Promise<ShareHeartbeatReply> {
+    const { memberId, memberEpoch } = request
+    const group = memberEpoch === JOIN_EPOCH ? this.#getOrCreate(groupId, request.user) : this.get(groupId)
+    if (memberEpoch === LEAVE_EPOCH) {
+      this.#timers.cancel(JSON.stringify([groupId, memberId]))
+      await this.#write(group, group.leave(memberId))
+      return { memberEpoch, heartbeatIntervalMs: 0, assignment: null }
+    }
+    const { of, topics, maxSize } = this.#options.settings
+    const { member, records } = group.heartbeat(request, topics(), maxSize)
+    this.#keepAlive(groupId, memberId)
+    if (records.length > 0) await this.#write(group, records)
+    const isTold = records.length > 0 || request.topicNames !== null
+    return {
+      memberEpoch: member.epoch,
+      heartbeatIntervalMs: of(groupId).heartbeatIntervalMs,
+      assignment: isTold ? member.assignment : null,
+    }
+  }
+
+  #keepAlive(groupId: string, memberId: string): void {
+    this.#timers.set(JSON.stringify([groupId, memberId]), this.#options.settings.of(groupId).sessionTimeoutMs)
+  }
+
+  /** If the write fails, the next coordinator lets the member time out again. */
+  #timeOut(groupId: string, memberId: string): void {
+    const group = this.#groups.get(groupId)
+    if (!group?.members.has(memberId)) return
+    this.#options.logger.info({ group: groupId, member: memberId }, 'member of a share group timed out')
+    this.#write(group, group.leave(memberId)).catch(() => {})
+  }
+
+  /**
+   * Lets a partition's leader claim the state and read it, or write it. Rejects with FENCED_STATE_EPOCH if the state has been
+   * claimed by another, reset or deleted.
+   */
+  async store(entry: StateEntry): Promise<ShareProgress | null> {
+    const { groupId, topicId, partition, leaderEpoch, token, sequence, progress } = entry
+    const present = this.#groups.get(groupId)?.partition(topicId, partition)
+    if (progress === null) this.#mayClaim(entry, present)
+    else if (present?.token !== token) throw new KafkaError('FENCED_STATE_EPOCH')
+    const group = this.get(groupId)
+    const isLate = present?.token === token && present.sequence > sequence
+    // The copy frees the request's memory.
+    const next = progress
+      ? { ...progress, states: Buffer.from(new Uint8Array(progress.states).buffer) }
+      : (present?.progress ?? NO_PROGRESS)
+    const value = isLate ? present : { token, sequence, leaderEpoch, progress: next }
+    await this.#write(group, [
+      group.apply({ kind: 'partition', key: { group: groupId, topicId, partition }, value }),
+    ])
+    return progress === null ? value.progress : null
+  }
+
+  /** The stored epoch is no yardstick: a restore may lower the partition's. */
+  #mayClaim(
+    { groupId, topicId, partition, leaderEpoch }: StateEntry,
+    present: StoredPartition | undefined,
+  ): void {
+    const { user } = this.get(groupId)
+    const known = this.#options.settings.leaderEpochOf(topicId, partition) ?? -1
+    if (known !== leaderEpoch)
+      throw new KafkaError(known < leaderEpoch ? 'UNKNOWN_LEADER_EPOCH' : 'FENCED_LEADER_EPOCH')
+    if (present === undefined) this.#options.mustHaveRoom(groupId, user || undefined, false)
+  }
+
+  /** Sets start offsets, and forgets all deliveries. Creates the group if it does not exist. Rejects with NON_EMPTY_GROUP. */
+  async reset(
+    groupId: string,
+    offsets: readonly { topicId: string; partition: number; startOffset: number }[],
+    user: string | undefined,
+  ): Promise<void> {
+    const group = mustBeEmpty(this.#getOrCreate(groupId, user))
+    if (offsets.some(({ topicId, partition }) => group.partition(topicId, partition) === undefined))
+      this.#options.mustHaveRoom(groupId, user, false)
+    const records = offsets.map(({ topicId, partition, startOffset }) => {
+      const value = { token: '', sequence: 0, leaderEpoch: 0, progress: { ...NO_PROGRESS, startOffset } }
+      return group.apply({ kind: 'partition', key: { group: groupId, topicId, partition }, value })
+    })
+    await this.#write(group, [group.record(), ...records])
+  }
+
+  /** Rejects with GROUP_ID_NOT_FOUND or NON_EMPTY_GROUP. */
+  async deleteOffsets(groupId: string, topicIds: ReadonlySet<string>): Promise<void> {
+    await this.#forget(mustBeEmpty(this.get(groupId)), ({ topicId }) => topicIds.has(topicId))
+  }
+
+  /** Rejects with NON_EMPTY_GROUP. If a member joins meanwhile, the group stays. */
+  async delete(groupId: string): Promise<void> {
+    const group = mustBeEmpty(this.get(groupId))
+    await this.#forget(group, () => true, { kind: 'group', key: { group: groupId }, value: null })
+    if (group.members.size === 0 && group.partitions().length === 0) this.#groups.delete(groupId)
+    this.#options.onChange(groupId, undefined)
+  }
+
+  async forgetTopic(topicId: string): Promise<void> {
+    await Promise.all(
+      [...this.#groups.values()].map((group) => this.#forget(group, (each) => each.topicId === topicId)),
+    )
+  }
+
+  /** The state stays in memory until its tombstones are stored, so that a failed call can be repeated. */
+  async #forget(
+    group: ShareGroup,
+    isMeant: (each: PartitionOfGroup) => boolean,
+    ...more: ShareRecord[]
+  ): Promise<void> {
+    const meant = group.partitions().filter(isMeant)
+    // No leader may write from now on.
+    for (const { value } of meant) Object.assign(value, { token: '' })
+    const tombstones = meant.map(
+      ({ topicId, partition }) =>
+        ({ kind: 'partition', key: { group: group.id, topicId, partition }, value: null }) as const,
+    )
+    await this.#write(group, [...tombstones, ...more])
+    tombstones.forEach((tombstone, index) => {
+      if (group.partition(tombstone.key.topicId, tombstone.key.partition) === meant[index]!.value)
+        group.apply(tombstone)
+    })
+    this.#options.onChange(group.id, undefined)
+  }
+
+  async #write(group: ShareGroup, records: readonly ShareRecord[]): Promise<void> {
+    this.#options.onChange(group.id, group.user || undefined)
+    if (records.length > 0) await this.#options.append(PlainBatch.of(records.map(encodeShareRecord)))
+  }
+}
+
+function mustBeEmpty(group: ShareGroup): ShareGroup {
+  if (group.members.size === 0) return group
+  throw new KafkaError(
+    'NON_EMPTY_GROUP',
+    `the share group "${group.id}" has ${group.members.size} members. Stop them first`,
+  )
+}

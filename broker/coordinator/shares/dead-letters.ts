@@ -1,0 +1,193 @@
+/** Writes the dead letters of share groups (KIP-1191), as a producer with acks=all. */
+import { Produce } from '../../../common/protocol/apis/produce.ts'
+import { errorName, KafkaError } from '../../../common/protocol/errors.ts'
+import {
+  type DecodedRecord,
+  decodeRecords,
+  encodeBatch,
+  type RecordToWrite,
+} from '../../../common/protocol/record-codec.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
+import { DEAD_LETTER_HEADERS } from '../../../common/share-groups.ts'
+import type { Config, TopicConfig } from '../../config/config.ts'
+import type { ClusterMetadata } from '../../metadata/cluster-metadata.ts'
+import type { TopicImage } from '../../metadata/image.ts'
+import type { BatchRepairs } from '../../replication/batch-repairs.ts'
+import type { Partition } from '../../replication/partition.ts'
+import type { BrokerChannels } from '../broker-channels.ts'
+import { readBatches } from './share-log.ts'
+import type { ShareSettings } from './share-settings.ts'
+
+export interface DeadLettersOptions {
+  readonly config: Config
+  readonly metadata: Pick<ClusterMetadata, 'image'>
+  readonly channels: Pick<BrokerChannels, 'request'>
+  readonly repairs: Pick<BatchRepairs, 'suspect'>
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+export interface FailedRecord {
+  readonly offset: number
+  readonly deliveries: number
+}
+
+export interface LetterSource {
+  readonly groupId: string
+  readonly partition: Partition
+  readonly settings: ShareSettings
+}
+
+const PRODUCE_VERSION = 12
+const TIMEOUT_MS = 5000
+/** Bounds for one request, and so for one turn of the event loop. */
+const [MAX_LETTERS, MAX_BYTES, MAX_READS] = [500, 256 * 1024, 20]
+/** Room for the tag of a sealed batch. */
+const SPARE_BYTES = 128
+
+export class DeadLetters {
+  readonly #options: DeadLettersOptions
+
+  constructor(options: DeadLettersOptions) {
+    this.#options = options
+  }
+
+  /** Writes the letters of the first records, and resolves with their number. Rejects with a reason for the operator. */
+  async write(source: LetterSource, failed: readonly FailedRecord[]): Promise<number> {
+    const { topic, topicConfig } = this.#target(source)
+    const maxBytes =
+      Math.min(topicConfig.get('max.message.bytes'), topicConfig.get('segment.bytes')) - SPARE_BYTES
+    const wouldReveal = source.partition.log.sealing.isUsed && !topicConfig.get('encryption.key')
+    const copies = source.settings.copiesRecords && !wouldReveal
+    const first = failed.slice(0, MAX_LETTERS)
+    const records = copies ? await this.#read(source.partition, first) : first.map(() => undefined)
+    const letters: RecordToWrite[] = []
+    const bare: number[] = []
+    let sizeBytes = 0
+    for (const [index, record] of records.entries()) {
+      let letter = this.#letter(source, first[index]!, record)
+      let letterBytes = encodeBatch([letter]).length
+      const isBare = record === undefined || letterBytes > maxBytes
+      if (isBare) letterBytes = encodeBatch([(letter = this.#letter(source, first[index]!))]).length
+      sizeBytes += letterBytes
+      if (index > 0 && sizeBytes > Math.min(maxBytes, MAX_BYTES)) break
+      letters.push(letter)
+      if (isBare && source.settings.copiesRecords) bare.push(first[index]!.offset)
+    }
+    await this.#produce(topic, source.partition.index, encodeBatch(letters))
+    if (bare.length > 0) this.#warnOfBare(source, bare, wouldReveal)
+    return letters.length
+  }
+
+  #target({ partition, settings }: LetterSource): { topic: TopicImage; topicConfig: TopicConfig } {
+    const name = settings.deadLetterTopic
+    const topic = this.#options.metadata.image.topics.get(name)
+    if (topic === undefined) throw new Error(`the topic ${name} does not exist`)
+    if (name === partition.topic)
+      throw new Error(`the group reads ${name} itself, so each dead letter would come back to it`)
+    const topicConfig = this.#options.config.topic(topic.configs)
+    if (topicConfig.get('errors.deadletterqueue.group.enable')) return { topic, topicConfig }
+    throw new Error(`the topic ${name} does not have errors.deadletterqueue.group.enable=true`)
+  }
+
+  /** The records of the first offsets. A record is undefined if the log no longer has it, or if nobody can decode it. */
+  async #read(partition: Partition, failed: readonly FailedRecord[]): Promise<(DecodedRecord | undefined)[]> {
+    const found: (DecodedRecord | undefined)[] = []
+    for (let reads = 0; reads < MAX_READS && found.length < failed.length; reads++) {
+      const { offset } = failed[found.length]!
+      if (offset < partition.log.logStartOffset) {
+        found.push(undefined)
+        continue
+      }
+      const read = readBatches(
+        partition,
+        { offset, maxBytes: 1, readCommitted: false },
+        this.#options.repairs,
+      )
+      if (read instanceof Promise) {
+        await read
+        continue
+      }
+      const [batch] = read.batches
+      if (batch === undefined) break
+      const records = new Map(orNone(() => decodeRecords(batch)).map((record) => [record.offset, record]))
+      for (const each of failed.slice(found.length))
+        if (each.offset <= batch.lastOffset) found.push(records.get(each.offset))
+      if (batch.sizeBytes > MAX_BYTES / MAX_READS) break
+    }
+    if (found.length > 0) return found
+    throw new Error(`offset ${failed[0]!.offset} of ${partition.topic}-${partition.index} cannot be read now`)
+  }
+
+  #letter(source: LetterSource, { offset, deliveries }: FailedRecord, record?: DecodedRecord): RecordToWrite {
+    const { groupId, partition, settings } = source
+    const facts: Record<keyof typeof DEAD_LETTER_HEADERS, string | number | boolean> = {
+      topic: partition.topic,
+      partition: partition.index,
+      offset,
+      group: groupId,
+      deliveryCount: deliveries,
+      message:
+        deliveries >= settings.deliveryLimit
+          ? 'The record reached the delivery limit.'
+          : 'A consumer rejected the record.',
+      isCopy: record !== undefined,
+    }
+    const headers = Object.entries(DEAD_LETTER_HEADERS).map(([name, key]) => ({
+      key,
+      value: Buffer.from(String(facts[name as keyof typeof facts])),
+    }))
+    return {
+      timestamp: this.#options.clock.now(),
+      key: record?.key ?? null,
+      value: record?.value ?? null,
+      headers: [...(record?.headers ?? []), ...headers],
+    }
+  }
+
+  async #produce({ name, partitions }: TopicImage, sourceIndex: number, records: Buffer): Promise<void> {
+    const led = partitions.flatMap(({ leader }, index) => (leader < 0 ? [] : { leader, index }))
+    if (led.length === 0) throw new Error(`no partition of ${name} has a leader`)
+    const { leader, index } = led[sourceIndex % led.length]!
+    const request = {
+      transactionalId: null,
+      acks: -1,
+      timeoutMs: TIMEOUT_MS,
+      topicData: [{ name, partitionData: [{ index, records }] }],
+    }
+    const { responses } = await this.#options.channels.request(
+      leader,
+      Produce,
+      PRODUCE_VERSION,
+      request,
+      2 * TIMEOUT_MS,
+    )
+    const { errorCode, errorMessage } = responses[0]!.partitionResponses[0]!
+    if (errorCode !== 0) throw new KafkaError(errorName(errorCode), `${name}-${index}: ${errorMessage ?? ''}`)
+  }
+
+  #warnOfBare(
+    { groupId, partition, settings }: LetterSource,
+    offsets: readonly number[],
+    wouldReveal: boolean,
+  ): void {
+    const reason = wouldReveal
+      ? `${partition.topic} has an encryption.key, and ${settings.deadLetterTopic} has none`
+      : `the records are deleted, unreadable, or too large for max.message.bytes of ${settings.deadLetterTopic}`
+    const where = { group: groupId, topic: partition.topic, partition: partition.index }
+    this.#options.logger.warn(
+      { ...where, firstOffset: offsets[0], letters: offsets.length, reason },
+      'dead letters were written without a copy of their records',
+    )
+  }
+}
+
+function orNone<T>(decode: () => T[]): T[] {
+  try {
+    return decode()
+  } catch (error) {
+    if (error instanceof KafkaError) return []
+    throw error
+  }
+}

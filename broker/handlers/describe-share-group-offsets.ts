@@ -1,0 +1,165 @@
+/**
+ * DescribeShareGroupOffsets: returns the start offsets of share groups (KIP-932). v1 adds the lag (KIP-1226), for which
+ * the coordinator asks the leaders where their partitions end.
+ */
+import type { DescribeShareGroupOffsets } from '../../common/protocol/apis/describe-share-group-offsets.ts'
+import { ListOffsets } from '../../common/protocol/apis/list-offsets.ts'
+import type { KafkaError } from '../../common/protocol/errors.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import { type RequestOf, type ResponseOf, ZERO_UUID } from '../../common/protocol/schema.ts'
+import type { ShareProgress } from '../../common/protocol/share-state.ts'
+import type { ShareGroup } from '../coordinator/groups/share/share-group.ts'
+import { countStates, decodeRuns, STATE } from '../coordinator/shares/record-states.ts'
+import type { ErrorResponse, Handler, RequestContext } from './context.ts'
+import { toKafkaError } from './support/each-partition.ts'
+import { answerEach } from './support/long-lists.ts'
+import { demand, refusal } from './support/rights.ts'
+
+type AskedGroup = RequestOf<typeof DescribeShareGroupOffsets>['groups'][number]
+type AskedTopic = NonNullable<AskedGroup['topics']>[number]
+type Group = ResponseOf<typeof DescribeShareGroupOffsets>['groups'][number]
+type Partition = Group['topics'][number]['partitions'][number]
+
+const LIST_OFFSETS_VERSION = 7
+const LEADER_TIMEOUT_MS = 2000
+
+export const describeShareGroupOffsets: Handler<typeof DescribeShareGroupOffsets> = async (
+  request,
+  context,
+) => ({
+  throttleTimeMs: 0,
+  groups: await answerEach(context, request.groups, (asked) =>
+    describe(asked, context).catch((error: unknown) =>
+      failed(asked, toKafkaError(error, context.logger, { group: asked.groupId })),
+    ),
+  ),
+})
+
+async function describe({ groupId, topics }: AskedGroup, context: RequestContext): Promise<Group> {
+  const { access, metadata, shares } = context
+  demand(context, 'describe', 'Group', groupId)
+  const group = (await context.groups.sharesOf(groupId)).all.get(groupId)
+  const asked = topics ?? topicsOf(group, context)
+  const idOf = (name: string): string => metadata.image.topics.get(name)?.id ?? ZERO_UUID
+  const storedOf = (name: string, index: number) => group?.partition(idOf(name), index)
+  const endOf = await findEnds(
+    asked.flatMap(({ topicName: name, partitions }) =>
+      partitions.filter((index) => storedOf(name, index) !== undefined).map((index) => ({ name, index })),
+    ),
+    context,
+  )
+  const { maxLocks } = shares.settingsOf(groupId)
+  return {
+    groupId,
+    errorCode: 0,
+    topics: asked.map(({ topicName, partitions }) => {
+      const error = access.allows('describe', 'Topic', topicName)
+        ? undefined
+        : refusal(context, 'describe', 'Topic', topicName)
+      return {
+        topicName,
+        topicId: error ? ZERO_UUID : idOf(topicName),
+        partitions: partitions.map((partitionIndex): Partition => {
+          const blank = {
+            partitionIndex,
+            startOffset: -1,
+            leaderEpoch: 0,
+            errorCode: error?.code ?? 0,
+            errorMessage: error?.text ?? null,
+          }
+          const stored = error ? undefined : storedOf(topicName, partitionIndex)
+          if (stored === undefined || stored.progress.startOffset < 0) return blank
+          return {
+            ...blank,
+            leaderEpoch: stored.leaderEpoch,
+            ...summary(stored.progress, endOf(topicName, partitionIndex), maxLocks),
+          }
+        }),
+      }
+    }),
+  }
+}
+
+/** The partitions that the group has state for or has assigned, as far as the client may know them. */
+function topicsOf(group: ShareGroup | undefined, { metadata, access }: RequestContext): AskedTopic[] {
+  const assigned = [...(group?.members.values() ?? [])].flatMap(({ assignment }) =>
+    assignment.flatMap(({ topicId, partitions }) => partitions.map((partition) => ({ topicId, partition }))),
+  )
+  const byTopic = Map.groupBy([...(group?.partitions() ?? []), ...assigned], ({ topicId }) => topicId)
+  return [...byTopic].flatMap(([topicId, all]) => {
+    const topicName = metadata.image.topicNames.get(topicId)
+    if (topicName === undefined || !access.has('describe', 'Topic', topicName)) return []
+    return {
+      topicName,
+      partitions: [...new Set(all.map(({ partition }) => partition))].toSorted((a, b) => a - b),
+    }
+  })
+}
+
+function summary(progress: ShareProgress, end: number | undefined, maxLocks: number): Partial<Partition> {
+  const { startOffset, states, deadLetters, discarded, expired, deadLetterError } = progress
+  const size = countStates(progress)
+  // Busy workers fill the window too, but with records that they hold.
+  const isHeldBack = size >= maxLocks && 2 * countStates(progress, STATE.available) < size
+  return {
+    startOffset,
+    lag: end === undefined ? -1 : Math.max(0, end - startOffset - countStates(progress, STATE.done)),
+    failedDeliveries: decodeRuns(states)[0]?.deliveries ?? 0,
+    isWindowFull: isHeldBack && end !== undefined && end > startOffset + size,
+    pendingDeadLetters: countStates(progress, STATE.deadLettering),
+    deadLetterError,
+    deadLetters,
+    discarded,
+    expired,
+  }
+}
+
+/** The high watermarks of those partitions whose leader answers. */
+async function findEnds(
+  partitions: readonly { readonly name: string; readonly index: number }[],
+  { metadata, quickChannels }: RequestContext,
+): Promise<(name: string, index: number) => number | undefined> {
+  const ends = new Map<string, number>()
+  const byLeader = Map.groupBy(
+    partitions,
+    ({ name, index }) => metadata.image.topics.get(name)?.partitions[index]?.leader ?? -1,
+  )
+  await Promise.allSettled(
+    Array.from(byLeader, async ([leader, led]) => {
+      const topics = Array.from(
+        Map.groupBy(led, ({ name }) => name),
+        ([name, all]) => ({
+          name,
+          partitions: Array.from(new Set(all.map(({ index }) => index)), (partitionIndex) => ({
+            partitionIndex,
+            timestamp: -1,
+          })),
+        }),
+      )
+      const request = { replicaId: -1, isolationLevel: 0, topics }
+      const response = await quickChannels.request(
+        leader,
+        ListOffsets,
+        LIST_OFFSETS_VERSION,
+        request,
+        LEADER_TIMEOUT_MS,
+      )
+      for (const { name, partitions: found } of response.topics)
+        for (const { partitionIndex, errorCode, offset } of found)
+          if (errorCode === 0) ends.set(`${name}-${partitionIndex}`, offset)
+    }),
+  )
+  return (name, index) => ends.get(`${name}-${index}`)
+}
+
+function failed({ groupId }: AskedGroup, error: KafkaError): Group {
+  return { groupId, topics: [], errorCode: error.code, errorMessage: error.text }
+}
+
+export const describeShareGroupOffsetsFailed: ErrorResponse<typeof DescribeShareGroupOffsets> = (
+  { groups },
+  error,
+) => ({
+  throttleTimeMs: 0,
+  groups: lazyMap(groups, (asked) => failed(asked, error)),
+})

@@ -1,0 +1,142 @@
+/** What ShareFetch and ShareAcknowledge have in common: a member, its acknowledgements, and one outcome for each partition. */
+import type { ShareAcknowledge } from '../../../common/protocol/apis/share-acknowledge.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import type { RequestOf } from '../../../common/protocol/schema.ts'
+import { ACKNOWLEDGE } from '../../../common/share-groups.ts'
+import type { SharePartition } from '../../coordinator/shares/share-partition.ts'
+import { partitionKey } from '../../coordinator/shares/share-sessions.ts'
+import {
+  type Acknowledgement,
+  type AcquiredRange,
+  checkAcknowledgements,
+} from '../../coordinator/shares/share-window.ts'
+import type { RequestContext } from '../context.ts'
+import { toKafkaError } from './each-partition.ts'
+import { leaderEndpoints, leaderHint, type LeaderHint } from './leader-hint.ts'
+import { demand } from './rights.ts'
+
+type Request = RequestOf<typeof ShareAcknowledge>
+
+export interface ShareOutcome {
+  readonly topicId: string
+  readonly partition: number
+  acknowledgeError?: KafkaError | undefined
+  fetchError?: KafkaError
+  delivery?: { readonly records: Buffer; readonly acquiredRecords: readonly AcquiredRange[] }
+}
+
+const MAX_MEMBER_ID_LENGTH = 36
+const NO_HINT: LeaderHint = { leaderId: 0, leaderEpoch: 0 }
+
+export function checkMemberId(memberId: string | null): asserts memberId is string {
+  if (memberId?.trim() && memberId.length <= MAX_MEMBER_ID_LENGTH) return
+  throw new KafkaError('INVALID_REQUEST', `the member id must have 1 to ${MAX_MEMBER_ID_LENGTH} characters`)
+}
+
+export class ShareRequest {
+  readonly groupId: string
+  readonly memberId: string
+  readonly #request: Request
+  readonly #context: RequestContext
+  readonly #outcomes = new Map<string, ShareOutcome>()
+
+  /** Throws if the request names no member, or the client may not read the group. */
+  constructor(request: Request, context: RequestContext) {
+    const { groupId, memberId } = request
+    if (!groupId) throw new KafkaError('INVALID_REQUEST', "GroupId can't be empty.")
+    demand(context, 'read', 'Group', groupId)
+    checkMemberId(memberId)
+    this.groupId = groupId
+    this.memberId = memberId
+    this.#request = request
+    this.#context = context
+  }
+
+  get acquisitionLockTimeoutMs(): number {
+    return this.#context.shares.settingsOf(this.groupId).lockMs
+  }
+
+  /** The response has the partitions for which this was called. */
+  outcomeOf(topicId: string, partition: number): ShareOutcome {
+    const key = partitionKey(topicId, partition)
+    if (!this.#outcomes.has(key)) this.#outcomes.set(key, { topicId, partition })
+    return this.#outcomes.get(key)!
+  }
+
+  /** Throws unless the client may read the partition and this broker leads it. */
+  shareOf(topicId: string, partition: number): SharePartition {
+    const { metadata, replicas, shares } = this.#context
+    const topic = metadata.image.topicNames.get(topicId)
+    if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_ID', `no topic has the id ${topicId}`)
+    demand(this.#context, 'read', 'Topic', topic)
+    return shares.of(this.groupId, replicas.leader(topic, partition))
+  }
+
+  /** Applies the acknowledgements before it first waits. Resolves when each partition's are stored or have failed. */
+  async acknowledge(): Promise<void> {
+    await Promise.all(
+      this.#request.topics.flatMap(({ topicId, partitions }) =>
+        partitions
+          .filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
+          .map(async ({ partitionIndex, acknowledgementBatches }) => {
+            const outcome = this.outcomeOf(topicId, partitionIndex)
+            const error = await this.#acknowledge(outcome, acknowledgementBatches)
+            outcome.acknowledgeError ??= error
+          }),
+      ),
+    )
+  }
+
+  async #acknowledge(
+    { topicId, partition }: ShareOutcome,
+    batches: readonly Acknowledgement[],
+  ): Promise<KafkaError | undefined> {
+    try {
+      checkAcknowledgements(batches, this.#request.isRenewAck)
+      const share = this.shareOf(topicId, partition)
+      share.acknowledge(this.memberId, batches)
+      const onlyRenews = batches.every(({ acknowledgeTypes }) =>
+        acknowledgeTypes.every((type) => type === ACKNOWLEDGE.renew),
+      )
+      return onlyRenews ? undefined : await share.stored()
+    } catch (error) {
+      return toKafkaError(error, this.#context.logger, { group: this.groupId, topicId, partition })
+    }
+  }
+
+  /** The outcomes by topic, with the present leader of each partition that has moved (KIP-951). */
+  respond<Fields>(fieldsOf: (outcome: ShareOutcome) => Fields) {
+    const context = this.#context
+    const leaderIds: number[] = []
+    const hintOf = ({ topicId, partition, fetchError, acknowledgeError }: ShareOutcome): LeaderHint => {
+      const [topic, error] = [context.metadata.image.topicNames.get(topicId), fetchError ?? acknowledgeError]
+      const hint =
+        topic === undefined || error === undefined ? undefined : leaderHint(error, topic, partition, context)
+      if (hint !== undefined) leaderIds.push(hint.leaderId)
+      return hint ?? NO_HINT
+    }
+    const responses = Array.from(
+      Map.groupBy(this.#outcomes.values(), ({ topicId }) => topicId),
+      ([topicId, outcomes]) => ({
+        topicId,
+        partitions: outcomes.map((each) => ({
+          partitionIndex: each.partition,
+          currentLeader: hintOf(each),
+          ...fieldsOf(each),
+        })),
+      }),
+    )
+    const { acquisitionLockTimeoutMs } = this
+    return {
+      errorCode: 0,
+      acquisitionLockTimeoutMs,
+      responses,
+      nodeEndpoints: leaderEndpoints(leaderIds, context),
+    }
+  }
+}
+
+export function shareRequestFailed(_request: unknown, error: KafkaError) {
+  const nothing = { throttleTimeMs: 0, acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] }
+  return { ...nothing, errorCode: error.code, errorMessage: error.text }
+}
