@@ -4,6 +4,7 @@
  */
 import type { KafkaTools } from '../tests/setup/kafka-tools.ts'
 import { BUCKET } from './bucket/part.ts'
+import { JOBS_PART } from './client/jobs.ts'
 import { CLIENT } from './client/part.ts'
 import { COMPRESSION } from './compression.ts'
 import { CONNECT } from './connect/part.ts'
@@ -76,6 +77,7 @@ export const CLUSTER_PARTS: readonly ClusterPart[] = [
   SECURITY,
   TOOLS,
   CLIENT,
+  JOBS_PART,
   STREAMS,
   CONNECT,
   SCHEMAS_PART,

@@ -9,21 +9,24 @@ export interface FailedRecord {
     | undefined
 }
 
+export const FACT_PREFIX = '__streams.errors.'
+
 export function deadLetterOf(
   topic: string,
   exception: string,
   message: string,
   { place, content }: FailedRecord,
+  more: Readonly<Record<string, string | number | undefined>> = {},
 ): ProducerRecord {
   const facts = {
     exception,
     message,
     ...(place && { topic: place.topic, partition: place.partition, offset: place.offset }),
+    ...more,
   }
-  const added = Object.entries(facts).map(([name, fact]) => ({
-    key: `__streams.errors.${name}`,
-    value: String(fact),
-  }))
+  const added = Object.entries<unknown>(facts)
+    .filter(([, fact]) => fact !== undefined)
+    .map(([name, fact]) => ({ key: FACT_PREFIX + name, value: String(fact) }))
   const { key = null, value = null, headers = [] } = content ?? {}
   return { topic, key, value, headers: [...headers, ...added] }
 }

@@ -39,8 +39,8 @@ class ProcessSignals {
   }
 
   readonly #onSignal = (name: NodeJS.Signals): void => {
-    this.#first ??= { name, atMs: performance.now(), isHandled: process.listenerCount(name) > 1 }
-    if (performance.now() - this.#first.atMs > ECHO_MS && process.listenerCount(name) === 1) this.#raise(name)
+    this.#first ??= { name, atMs: performance.now(), isHandled: isHandled(name) }
+    if (performance.now() - this.#first.atMs > ECHO_MS && !isHandled(name)) this.#raise(name)
     this.stop.abort()
   }
 
@@ -54,6 +54,18 @@ class ProcessSignals {
   #stopListening(): void {
     for (const name of SIGNALS) process.off(name, this.#onSignal)
   }
+}
+
+/**
+ * Whether the application listens too. The listeners of the package signal-exit, which many libraries load, do not count: they leave
+ * the signal to any other listener. Its versions 4 and 3 publish their number for this purpose.
+ */
+function isHandled(name: NodeJS.Signals): boolean {
+  const hooks: ({ count?: number } | undefined)[] = [
+    Reflect.get(globalThis, Symbol.for('signal-exit emitter')),
+    Reflect.get(process, '__signal_exit_emitter__'),
+  ]
+  return process.listenerCount(name) > hooks.reduce((ours, hook) => ours + (hook?.count ?? 0), 1)
 }
 
 let shared: ProcessSignals | undefined

@@ -47,11 +47,11 @@ var __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__ge
 var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: true }), mod);
 
 // packaging/node-20.ts
-function groupBy(items, keyOf2) {
+function groupBy(items, keyOf3) {
   const groups = /* @__PURE__ */ new Map();
   let index = 0;
   for (const item of items) {
-    const key = keyOf2(item, index++);
+    const key = keyOf3(item, index++);
     const group = groups.get(key);
     if (group === void 0) groups.set(key, [item]);
     else group.push(item);
@@ -7272,8 +7272,8 @@ var Producer = class {
 
 // client/consumer/consumer.ts
 init_node_20();
-var import_promises9 = __toESM(require_promises(), 1);
-var import_node_util6 = __toESM(require_node_util(), 1);
+var import_promises10 = __toESM(require_promises(), 1);
+var import_node_util7 = __toESM(require_node_util(), 1);
 init_errors();
 
 // common/runtime/aborted.ts
@@ -7325,8 +7325,8 @@ var ProcessSignals = class {
     else setTimeout(() => this.#raise(first.name), GRACE_MS).unref();
   }
   #onSignal = (name) => {
-    this.#first ??= { name, atMs: performance.now(), isHandled: process.listenerCount(name) > 1 };
-    if (performance.now() - this.#first.atMs > ECHO_MS && process.listenerCount(name) === 1) this.#raise(name);
+    this.#first ??= { name, atMs: performance.now(), isHandled: isHandled(name) };
+    if (performance.now() - this.#first.atMs > ECHO_MS && !isHandled(name)) this.#raise(name);
     this.stop.abort();
   };
   #raise(name) {
@@ -7338,6 +7338,13 @@ var ProcessSignals = class {
     for (const name of SIGNALS) process.off(name, this.#onSignal);
   }
 };
+function isHandled(name) {
+  const hooks = [
+    Reflect.get(globalThis, /* @__PURE__ */ Symbol.for("signal-exit emitter")),
+    Reflect.get(process, "__signal_exit_emitter__")
+  ];
+  return process.listenerCount(name) > hooks.reduce((ours, hook) => ours + (hook?.count ?? 0), 1);
+}
 var shared;
 async function withStop(given2, onStop, work) {
   const signals = given2 === void 0 ? shared ??= new ProcessSignals() : void 0;
@@ -7361,6 +7368,7 @@ init_node_20();
 var import_node_events2 = __toESM(require_node_events(), 1);
 var import_promises8 = __toESM(require_promises(), 1);
 init_errors();
+var TURN_MS = 5;
 var MAX_TIMER_MS4 = 2 ** 31 - 1;
 var MAX_BACKOFF_MS3 = 1e3;
 var Bell = class {
@@ -7458,6 +7466,280 @@ var Background = class {
 function isRetriable(error) {
   return error instanceof KafkaError && error.retriable;
 }
+
+// client/consumer/batches.ts
+init_node_20();
+
+// client/consumer/partition-reader.ts
+init_node_20();
+
+// common/protocol/control-records.ts
+init_node_20();
+init_errors();
+var ABORT = 0;
+var COMMIT = 1;
+function readEndMarker(batch) {
+  const [record] = decodeRecords(batch);
+  if (record === void 0) return void 0;
+  const { key, value, timestamp } = record;
+  if (key === null || key.length < 4) {
+    throw new KafkaError("CORRUPT_MESSAGE", `the control batch at offset ${batch.baseOffset} has no type`);
+  }
+  const type = key.readInt16BE(2);
+  if (type !== ABORT && type !== COMMIT) return void 0;
+  if (value === null || value.length < 6) {
+    throw new KafkaError(
+      "CORRUPT_MESSAGE",
+      `the marker at offset ${batch.baseOffset} has no coordinator epoch`
+    );
+  }
+  return { isAborted: type === ABORT, coordinatorEpoch: value.readInt32BE(2), timestamp };
+}
+
+// client/consumer/partition-reader.ts
+init_errors();
+init_schema();
+function placeOf(record) {
+  return `offset ${record.offset} of ${partitionName(record)}`;
+}
+function copyOf(record) {
+  const { key, value, headers } = record;
+  return {
+    ...record,
+    key: key && Buffer.from(key),
+    value: value && Buffer.from(value),
+    headers: headers === NO_HEADERS2 ? headers : headers.map((header) => ({ key: header.key, value: header.value && Buffer.from(header.value) }))
+  };
+}
+function sizeOf({ key, value, headers }) {
+  const sizeBytes = OBJECT_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
+  return headers.reduce(
+    (sum, one) => sum + OBJECT_BYTES + one.key.length + (one.value?.length ?? 0),
+    sizeBytes
+  );
+}
+var OBJECT_BYTES = 200;
+var NO_HEADERS2 = Object.freeze([]);
+var PartitionReader = class {
+  topic;
+  partition;
+  name;
+  topicId = ZERO_UUID;
+  /** Where the reader starts. It is undefined once a broker has turned it into `position`. */
+  start = "committed";
+  /** The offset of the next record to hand out, and the leader epoch of the record before it. */
+  position = -1;
+  epoch = -1;
+  /** The position before the first record that was handed out. */
+  beganAt;
+  /** The position before the records that were handed out in `round` (readers.ts). */
+  inHand = { round: -1, offset: -1, epoch: -1 };
+  /** The last offset that this consumer has committed. */
+  committedOffset;
+  /** The offset of the next fetch, and the leader epoch of the record before it. */
+  fetchOffset = -1;
+  fetchEpoch = -1;
+  /** The end of what this consumer may read, by the latest fetch. */
+  endOffset;
+  /** Grows whenever the answers to earlier requests become useless. */
+  version = 0;
+  /** It is paused while the application wants that, or while a failed record waits for its retry. */
+  pausedBy = { application: false, retry: false };
+  isPaused = false;
+  /** What must happen before the next request about this partition. */
+  waitsFor;
+  /** Since when the metadata has an older leader epoch than the position. */
+  staleSinceMs;
+  chunks = [];
+  #checkCrcs;
+  #maxDecompressedBytes;
+  #abortedProducers = /* @__PURE__ */ new Set();
+  /** Records that were handed out and have come back, and the position after them. They come before the chunks. */
+  #kept;
+  #nextBatch = 0;
+  #cursor;
+  #baseOffset = 0;
+  #lastOffset = 0;
+  #baseTimestamp = 0;
+  #timestampType = "CreateTime";
+  #batchEpoch = -1;
+  constructor({ topic, partition }, checkCrcs, maxDecompressedBytes) {
+    this.topic = topic;
+    this.partition = partition;
+    this.name = partitionName(this);
+    this.#checkCrcs = checkCrcs;
+    this.#maxDecompressedBytes = maxDecompressedBytes;
+  }
+  get hasUnread() {
+    return this.chunks.length > 0 || this.#kept !== void 0;
+  }
+  /** Takes back the records that were handed out last. `epoch` belongs to the record before them. */
+  keep(records, epoch) {
+    const after = this.#kept ?? { records: [], position: this.position, epoch: this.epoch };
+    this.#kept = { ...after, records: records.concat(after.records) };
+    this.position = records[0].offset;
+    this.epoch = epoch;
+  }
+  /** Hands out records that have come back. Call it before `next`. */
+  takeKept(maxRecords) {
+    const kept = this.#kept;
+    if (kept === void 0) return [];
+    const records = kept.records.splice(0, maxRecords);
+    if (kept.records.length === 0) this.#kept = void 0;
+    this.position = kept.records[0]?.offset ?? kept.position;
+    this.epoch = kept.records.length === 0 ? kept.epoch : records.at(-1).leaderEpoch;
+    return records;
+  }
+  /** Drops what is fetched ahead. */
+  moveTo(place, epoch = -1) {
+    this.start = typeof place === "number" ? void 0 : place;
+    this.position = this.fetchOffset = typeof place === "number" ? place : -1;
+    this.epoch = this.fetchEpoch = epoch;
+    this.version += 1;
+    this.waitsFor = this.#kept = void 0;
+    while (this.chunks.length > 0) this.#endChunk();
+  }
+  /** Drops what is fetched ahead, and keeps the position. */
+  rewind() {
+    this.moveTo(this.start ?? this.position, this.epoch);
+  }
+  add(chunk) {
+    const last = chunk.batches.at(-1);
+    this.fetchOffset = Math.max(this.fetchOffset, last.lastOffset + 1);
+    this.fetchEpoch = last.leaderEpoch;
+    chunk.delivery.unreadChunks += 1;
+    this.chunks.push(chunk);
+  }
+  /** Returns the next record of the first chunk. At its end, drops the chunk and returns undefined. Throws CORRUPT_MESSAGE. */
+  next() {
+    try {
+      do {
+        const cursor2 = this.#cursor;
+        if (cursor2 === void 0) continue;
+        while (cursor2.next()) {
+          const offset = this.#baseOffset + cursor2.offsetDelta;
+          if (offset >= this.position) return this.#handOut(cursor2, offset);
+        }
+        this.#passBatch();
+      } while (this.#openBatch());
+    } catch (error) {
+      throw new KafkaError(
+        "CORRUPT_MESSAGE",
+        `The batch at offset ${this.#baseOffset} of ${this.name} cannot be read: ${error.text}. To skip it, seek to offset ${this.#lastOffset + 1}.`
+      );
+    }
+    this.#endChunk();
+    return void 0;
+  }
+  #handOut(cursor2, offset) {
+    const timestampType = this.#timestampType;
+    this.position = offset + 1;
+    this.epoch = this.#batchEpoch;
+    return {
+      topic: this.topic,
+      partition: this.partition,
+      offset,
+      timestamp: this.#baseTimestamp + (timestampType === "CreateTime" ? cursor2.timestampDelta : 0),
+      timestampType,
+      leaderEpoch: this.#batchEpoch,
+      key: cursor2.key ?? null,
+      value: cursor2.value ?? null,
+      headers: cursor2.headerCount === 0 ? NO_HEADERS2 : cursor2.headers().map(({ key, value }) => ({ key: key.toString(), value: value ?? null }))
+    };
+  }
+  /** Returns false at the end of the chunk. A batch that is not for the application gets no cursor. */
+  #openBatch() {
+    const chunk = this.chunks[0];
+    const batch = chunk.batches[this.#nextBatch++];
+    if (batch === void 0) return false;
+    this.#baseOffset = batch.baseOffset;
+    this.#lastOffset = batch.lastOffset;
+    this.#batchEpoch = batch.leaderEpoch;
+    this.#timestampType = batch.timestampType;
+    this.#baseTimestamp = this.#timestampType === "CreateTime" ? batch.baseTimestamp : batch.maxTimestamp;
+    if (this.#checkCrcs && !batch.isIntact()) throw new KafkaError("CORRUPT_MESSAGE", "its checksum is wrong");
+    if (this.#isAborted(batch, chunk) || batch.isControl || batch.recordCount === 0) this.#passBatch();
+    else this.#cursor = recordsOf(batch, this.#maxDecompressedBytes);
+    return true;
+  }
+  /** A producer's batches are aborted from the first offset of an aborted transaction up to its marker. */
+  #isAborted(batch, { aborted: aborted2 }) {
+    if (!batch.isTransactional) return false;
+    while (aborted2.length > 0 && aborted2.at(-1).firstOffset <= this.#lastOffset)
+      this.#abortedProducers.add(aborted2.pop().producerId);
+    if (!this.#abortedProducers.has(batch.producerId)) return false;
+    if (batch.isControl && readEndMarker(batch)?.isAborted) this.#abortedProducers.delete(batch.producerId);
+    return true;
+  }
+  /** Compaction may have removed the last records of a batch, so the position moves to its end. */
+  #passBatch() {
+    this.#cursor = void 0;
+    if (this.#lastOffset < this.position) return;
+    this.position = this.#lastOffset + 1;
+    this.epoch = this.#batchEpoch;
+  }
+  #endChunk() {
+    this.chunks.shift().delivery.unreadChunks -= 1;
+    this.#nextBatch = 0;
+    this.#cursor = void 0;
+    if (this.#abortedProducers.size > 0) this.#abortedProducers.clear();
+  }
+};
+
+// client/consumer/batches.ts
+var Batches = class {
+  #readers;
+  #limits;
+  #maxBytes;
+  #waits = /* @__PURE__ */ new Map();
+  constructor(readers, { maxBufferedBytes }, limits) {
+    this.#readers = readers;
+    this.#limits = limits;
+    this.#maxBytes = maxBufferedBytes;
+  }
+  /** Returns undefined if the partition has nothing for the handler now. */
+  take(reader) {
+    const { maxRecords, maxWaitMs, sizeOfRetry } = this.#limits;
+    const retried = sizeOfRetry(reader);
+    const batch = this.#readers.take(reader, retried ?? maxRecords);
+    if (batch === void 0 || maxWaitMs === 0) return batch;
+    if (retried === void 0 && batch.count < maxRecords && this.#holdBack(batch)) return void 0;
+    this.#endWait(reader);
+    return batch;
+  }
+  close() {
+    for (const reader of this.#waits.keys()) this.#endWait(reader);
+  }
+  /** Returns false if the batch may wait no longer. */
+  #holdBack(batch) {
+    const { reader, records } = batch;
+    const known = this.#waits.get(reader);
+    const wait = known?.version === reader.version ? known : this.#beginWait(reader);
+    if (wait.isOver || this.#readers.hasFailed(reader)) return false;
+    for (; wait.count < records.length; wait.count++) {
+      records[wait.count] = copyOf(records[wait.count]);
+      wait.sizeBytes += sizeOf(records[wait.count]);
+    }
+    if (wait.sizeBytes >= this.#maxBytes / this.#readers.size) return false;
+    this.#readers.putBack(batch, records);
+    return true;
+  }
+  #beginWait(reader) {
+    this.#endWait(reader);
+    const timer = setTimeout(() => {
+      wait.isOver = true;
+      if (this.#readers.find(reader) === reader) this.#readers.prefer(reader);
+      else this.#waits.delete(reader);
+    }, this.#limits.maxWaitMs);
+    const wait = { version: reader.version, timer, isOver: false, count: 0, sizeBytes: 0 };
+    this.#waits.set(reader, wait);
+    return wait;
+  }
+  #endWait(reader) {
+    clearTimeout(this.#waits.get(reader)?.timer);
+    this.#waits.delete(reader);
+  }
+};
 
 // client/consumer/commits.ts
 init_node_20();
@@ -7621,13 +7903,15 @@ var TopicWatch = class {
   topics;
   /** The topics that other members read. The leader of a classic group watches them too. */
   othersTopics = [];
+  /** Since when every refresh has failed. */
+  failsSinceMs;
   newPartitions;
   #background;
   #onRefresh;
   #bell = new Bell();
   #wanted;
   #missing = /* @__PURE__ */ new Set();
-  #warnAtMs;
+  #hasWarned = false;
   /** `onRefresh` runs after each try, also after a failed one. */
   constructor(background, onRefresh) {
     this.#background = background;
@@ -7650,8 +7934,10 @@ var TopicWatch = class {
     for (let inARow = 1; !background.signal.aborted; inARow += 1) {
       try {
         await this.#refresh(this.#wanted);
-        this.#warnAtMs = void 0;
+        this.failsSinceMs = void 0;
+        this.#hasWarned = false;
       } catch (error) {
+        this.failsSinceMs ??= performance.now();
         if (isRetriable(error)) this.#warnIfLasting(error);
         background.report(error);
         this.refreshSoon();
@@ -7681,9 +7967,9 @@ var TopicWatch = class {
     this.#reportMissing(names);
   }
   #warnIfLasting({ text }) {
-    this.#warnAtMs ??= performance.now() + WARN_AFTER_MS;
-    if (performance.now() < this.#warnAtMs || this.#background.cluster.settings.onRetry !== void 0) return;
-    this.#warnAtMs = Infinity;
+    if (this.#hasWarned || this.#background.cluster.settings.onRetry !== void 0) return;
+    if (performance.now() - this.failsSinceMs < WARN_AFTER_MS) return;
+    this.#hasWarned = true;
     this.#background.warn(`The consumer reaches no broker, and tries on. ${text}`);
   }
   #reportMissing(names) {
@@ -7947,16 +8233,16 @@ function watchSignals() {
     if (SIGNALS2.includes(name) && listener !== note) queueMicrotask(() => listenFirst(name));
   });
   events.on("removeListener", (name) => {
-    if (SIGNALS2.includes(name) && !isHandled(name)) events.off(name, note);
+    if (SIGNALS2.includes(name) && !isHandled2(name)) events.off(name, note);
   });
 }
 function note(name = "a signal") {
   events[WATCH].received ??= name;
 }
 function listenFirst(name) {
-  if (isHandled(name)) events.off(name, note).prependOnceListener(name, note);
+  if (isHandled2(name)) events.off(name, note).prependOnceListener(name, note);
 }
-function isHandled(name) {
+function isHandled2(name) {
   return events.listeners(name).some((listener) => listener !== note);
 }
 
@@ -7977,6 +8263,10 @@ var Progress = class {
     const name = receivedSignal();
     if (name !== void 0) return `the process has received ${name}`;
     return this.#signal?.aborted ? "the signal of their poll is aborted" : void 0;
+  }
+  /** Whether a stop explains why the records are not committed. An abort does not if all are read: it may be the poll's timeout. */
+  get isExcused() {
+    return receivedSignal() !== void 0 || this.#signal?.aborted === true && this.unfinished > 0;
   }
 };
 var PROGRESS = /* @__PURE__ */ Symbol("progress");
@@ -8073,8 +8363,8 @@ function isPlainPromise(value) {
 
 // client/consumer/read-ahead.ts
 init_node_20();
-var STREAM_READS_AHEAD = "A Node.js stream reads ahead from this consumer, and the auto commit covers the records in its buffers. They are skipped after an error, an abort or a crash. Use run(), or set autoCommit: false and commit each offset after its work.";
-var LOOP_MAY_READ_AHEAD = "Earlier records count as handled, because the loop has asked for the next one. If they still wait in a batch, they are skipped: use poll() for batches.";
+var STREAM_READS_AHEAD = "A Node.js stream reads ahead from this consumer, and the auto commit covers the records in its buffers. They are skipped after an error, an abort or a crash. Use run() or runBatch(), or set autoCommit: false and commit each offset after its work.";
+var LOOP_MAY_READ_AHEAD = "Earlier records count as handled, because the loop has asked for the next one. If they still wait in a batch, they are skipped: use runBatch() for batches.";
 function isCalledByStream(callee) {
   const trace = {};
   Error.captureStackTrace(trace, callee);
@@ -8549,7 +8839,7 @@ function isOwn(note2) {
 function failIfStuck(exitCode) {
   if (exitCode !== 0) return;
   for (const records of stuck) {
-    if (records.progress?.interruption !== void 0) continue;
+    if (records.progress?.isExcused) continue;
     process.stderr.write(`Error: ${records.stuck}
 `);
     process.exitCode = 1;
@@ -8586,7 +8876,8 @@ async function commit(records) {
 // client/consumer/commits.ts
 var MAX_NAMED_PARTITIONS = 5;
 var MAX_TRIES = 3;
-var ADVICE2 = "If the records are handled, call commit() before close() or unsubscribe(). If they may not be, call close({ commit: 'handled' }).";
+var ADVICE2 = "Leaving this to a plain close() is deprecated. If the records may not be handled, call close({ commit: 'handled' }). If they are, call commit() before close() or unsubscribe().";
+var ADVICE_IF_STUCK = 'If the job handles every record that it gets, add "await consumer.commit()" after that work. If it wants fewer, also pass maxRecords to poll(). If a record always fails, use run() or runBatch() with deadLetter.';
 var Commits = class {
   isAutomatic;
   /** When the next auto commit is due. */
@@ -8636,7 +8927,7 @@ var Commits = class {
     try {
       await this.commit(
         this.#positioned().map((reader) => ({
-          ...this.#handledOf(reader),
+          ...this.handledOf(reader),
           metadata: notes?.get(reader) ?? ""
         }))
       );
@@ -8674,7 +8965,7 @@ var Commits = class {
   }
   /** Notes the records that are handled now. The returned function throws if they are still not committed. */
   expectCommitted() {
-    const due = this.#positioned().map((reader) => ({ ...this.#handledOf(reader), reader }));
+    const due = this.#positioned().map((reader) => ({ ...this.handledOf(reader), reader }));
     return ({ error, text }) => {
       const missed = due.flatMap(({ reader, ...handled }) => {
         const offset = reader.committedOffset ?? reader.beganAt ?? Infinity;
@@ -8690,27 +8981,27 @@ var Commits = class {
   /** Returns the notes to commit. */
   #leaveToExit(inHand) {
     const { cluster, settings, warn } = this.#background;
-    const handled = inHand.map((reader) => this.#handledOf(reader));
+    const handled = inHand.map((reader) => this.handledOf(reader));
     const { progress } = this;
     const advice = progress.isOneByOne ? `${ADVICE2} ${LOOP_MAY_READ_AHEAD}` : ADVICE2;
     const tell = (fate) => warn(
       `The last records that the application got are not committed yet: ${listed(handled)}. ${fate} ${advice}`
     );
-    if (progress.interruption !== void 0) {
-      tell(`The group will read them again, because ${progress.interruption}.`);
-      return /* @__PURE__ */ new Map();
-    }
+    const { interruption } = progress;
+    if (interruption !== void 0) tell(`The group will read them again, because ${interruption}.`);
+    if (progress.isExcused) return /* @__PURE__ */ new Map();
     const found = inHand.map((reader) => this.#noteAt(reader));
     const tries = found.map((note2) => triesIn(note2) + 1);
     const count = Math.min(...tries);
-    const stuck2 = count < MAX_TRIES ? void 0 : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${listed(handled)}. ${ADVICE2}`;
+    const stuck2 = count < MAX_TRIES ? void 0 : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${listed(handled)}. ${ADVICE_IF_STUCK}`;
     if (stuck2 !== void 0 && found.some(isOwn)) {
       this.stuck = new Error(stuck2);
       return new Map(inHand.map((reader) => [reader, ""]));
     }
-    tell(
-      progress.unfinished > 0 ? "The program has not finished them: it has left a loop early, a callback has not succeeded, or a record is unread. If it ends like this, the group will read them again." : "The program has read them, so they are committed if it ends by itself with exit code 0, even after an error that it has caught. They come again after a signal, an abort or process.exit(), or if the group has other members."
-    );
+    if (interruption === void 0)
+      tell(
+        progress.unfinished > 0 ? "The program has not finished them: it has left a loop early, a callback has not succeeded, or a record is unread. If it ends like this, the group will read them again." : "The program has read them, so they are committed if it ends by itself with exit code 0, even after an error that it has caught. They come again after a signal, an abort or process.exit(), or if the group has other members."
+      );
     const notes = tries.map(noteOf);
     const positions = inHand.map(({ topic, partition, position, epoch }, index) => ({
       topic,
@@ -8735,7 +9026,7 @@ var Commits = class {
   /** The metadata that an earlier consumer has committed, unless this one has handled records since. */
   #noteAt(reader) {
     const found = this.#offsets.found.get(partitionName(reader));
-    return found?.offset === this.#handledOf(reader).offset ? found.metadata : "";
+    return found?.offset === this.handledOf(reader).offset ? found.metadata : "";
   }
   #schedule(afterMs) {
     if (this.isAutomatic) this.dueMs = performance.now() + afterMs;
@@ -8743,7 +9034,8 @@ var Commits = class {
   #positioned() {
     return this.#readers.all().filter(({ start }) => start === void 0);
   }
-  #handledOf(reader) {
+  /** The position after the handled records. */
+  handledOf(reader) {
     const { topic, partition, inHand } = reader;
     return this.#readers.hasInHand(reader) ? { topic, partition, offset: inHand.offset, leaderEpoch: inHand.epoch } : { topic, partition, offset: reader.position, leaderEpoch: reader.epoch };
   }
@@ -9144,13 +9436,20 @@ var Fetcher = class {
     this.#starts.find(starting);
     const third = settings.maxBufferedBytes / 3;
     const paused = readers.filter(({ isPaused }) => isPaused);
-    if (deliveriesOf(paused).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > third) {
+    if (bytesOf(deliveriesOf(paused)) > third) {
       for (const reader of paused) if (reader.chunks.length > 0) reader.rewind();
     }
     const maxBytes = Math.min(settings.fetchMaxBytes, Math.ceil(third / byLeader.size));
     for (const [leader, own] of byLeader) {
       const source = this.#sourceOf(leader);
-      if (!source.isBusy && deliveriesOf(own).length < 2) void this.#fetch(leader, source, own, maxBytes);
+      if (source.isBusy) continue;
+      const deliveries = deliveriesOf(own);
+      if (deliveries.length < 2) void this.#fetch(leader, source, own, maxBytes);
+      else if (this.#readers.isConcurrent && bytesOf(deliveries) <= maxBytes) {
+        const empty = own.filter(({ chunks }) => chunks.length === 0);
+        const waitMs = Math.min(Math.ceil(performance.now() - source.fullAtMs), settings.fetchMaxWaitMs);
+        if (empty.length > 0) void this.#fetch(leader, source, empty, maxBytes, waitMs);
+      }
     }
   }
   /** Returns the leader, unless the partition has to wait for something. */
@@ -9158,7 +9457,7 @@ var Fetcher = class {
     if (this.#readers.hasFailed(reader)) return void 0;
     const { cluster } = this.#background;
     this.#checkTopicId(reader, cluster.topic(reader.topic)?.topicId ?? ZERO_UUID);
-    if (reader.waitsFor === "reading" && reader.chunks.length === 0) reader.waitsFor = void 0;
+    if (reader.waitsFor === "reading" && !reader.hasUnread) reader.waitsFor = void 0;
     const leader = cluster.leaderOf(reader);
     if (leader === void 0 || this.#isMetadataStale(reader)) reader.waitsFor ??= "metadata";
     if (reader.waitsFor === "metadata") this.#watch.refreshSoon();
@@ -9189,11 +9488,16 @@ var Fetcher = class {
     return this.#background.cluster.topic(topic)?.partitions[partition]?.leaderEpoch ?? -1;
   }
   #sourceOf({ nodeId }) {
-    const source = this.#sources.get(nodeId) ?? { session: new FetchSession(), isBusy: false, requests: 0 };
+    const source = this.#sources.get(nodeId) ?? {
+      session: new FetchSession(),
+      isBusy: false,
+      requests: 0,
+      fullAtMs: 0
+    };
     this.#sources.set(nodeId, source);
     return source;
   }
-  async #fetch(leader, source, readers, maxBytes) {
+  async #fetch(leader, source, readers, maxBytes, shortWaitMs) {
     const { settings } = this.#background;
     const first = source.requests++ % readers.length;
     const asked = [...readers.slice(first), ...readers.slice(0, first)].map((reader) => this.#wishOf(reader));
@@ -9207,7 +9511,7 @@ var Fetcher = class {
       const response = await this.#background.connection(leader, "fetch").request(
         Fetch,
         {
-          maxWaitMs: settings.fetchMaxWaitMs,
+          maxWaitMs: shortWaitMs ?? settings.fetchMaxWaitMs,
           minBytes: Math.min(settings.fetchMinBytes, maxBytes),
           maxBytes,
           isolationLevel: settings.readCommitted ? 1 : 0,
@@ -9227,6 +9531,7 @@ var Fetcher = class {
     } finally {
       clearInterval(overdue);
       source.isBusy = false;
+      if (shortWaitMs === void 0) source.fullAtMs = performance.now();
       this.planSoon();
     }
   }
@@ -9283,12 +9588,12 @@ var Fetcher = class {
   /** The application gets the records before the damage first. Only the broker knows where the damage ends. */
   #damaged(reader) {
     const problem = `The batch at offset ${reader.fetchOffset} of ${reader.name} cannot be read: the broker reports it as damaged. To skip it, seek past the offsets that the broker's log names.`;
-    if (reader.chunks.length > 0) reader.waitsFor = "reading";
+    if (reader.hasUnread) reader.waitsFor = "reading";
     else this.#readers.fail(reader, new KafkaError("CORRUPT_MESSAGE", problem));
   }
   /** Retention may have removed records that are fetched already. The application gets them first. */
   #outOfRange(reader) {
-    if (reader.chunks.length > 0) reader.waitsFor = "reading";
+    if (reader.hasUnread) reader.waitsFor = "reading";
     else
       this.#goOn(
         reader,
@@ -9299,7 +9604,7 @@ var Fetcher = class {
   }
   /** The leader's log ends `epoch` at `endOffset`. What the consumer has fetched beyond that is lost. */
   #diverged(reader, { epoch, endOffset }) {
-    if (reader.chunks.length > 0) return reader.rewind();
+    if (reader.hasUnread) return reader.rewind();
     const offset = Math.min(endOffset, reader.position);
     const problem = `The log of ${reader.name} was truncated to offset ${offset}, after this consumer had read up to ${reader.position}.`;
     this.#goOn(reader, "truncated", problem, offset, epoch);
@@ -9311,6 +9616,9 @@ var Fetcher = class {
     reader.moveTo(to, epoch);
   }
 };
+function bytesOf(deliveries) {
+  return deliveries.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+}
 function deliveriesOf(readers) {
   const deliveries = /* @__PURE__ */ new Set();
   for (const { chunks } of readers) for (const { delivery } of chunks) deliveries.add(delivery);
@@ -9410,11 +9718,6 @@ var SyncGroup = defineApi({
 // client/consumer/group/classic-member.ts
 init_errors();
 
-// client/consumer/group/classic-messages.ts
-init_node_20();
-init_reader();
-init_writer();
-
 // client/consumer/group/assignors.ts
 init_node_20();
 var rangeAssignor = {
@@ -9446,6 +9749,7 @@ var roundRobinAssignor = {
     return sharesOf(hands);
   }
 };
+var kafkaJsAssignor = { ...roundRobinAssignor, name: "RoundRobinAssigner" };
 var cooperativeStickyAssignor = {
   name: "cooperative-sticky",
   isCooperative: true,
@@ -9506,6 +9810,9 @@ function moveOne(hands) {
 }
 
 // client/consumer/group/classic-messages.ts
+init_node_20();
+init_reader();
+init_writer();
 function encodeSubscription(assignor, topics, owned, generationId) {
   const userData = assignor.userData?.(generationId) ?? null;
   return encode(ConsumerProtocolSubscription, {
@@ -9709,10 +10016,18 @@ var ClassicMember = class extends Member {
     this.watch.othersTopics = [];
     const assignments = joined.leader === joined.memberId ? await this.#lead(joined, assignor) : [];
     const sync = { ...this.identity, protocolType, protocolName: assignor.name, assignments };
-    return {
-      assignor,
-      share: decodeShare(checked(await connection.request(SyncGroup, sync, held)).assignment)
-    };
+    const share = decodeShare(checked(await connection.request(SyncGroup, sync, held)).assignment);
+    return { assignor, share: assignor.name === kafkaJsAssignor.name ? this.#subscribedPartOf(share) : share };
+  }
+  /** A leader that runs KafkaJS deals out its own topics, whatever the other members have subscribed to. */
+  #subscribedPartOf(share) {
+    const others = new Set(share.partitions.map(({ topic }) => topic));
+    for (const topic of this.#topics) others.delete(topic);
+    if (others.size > 0)
+      this.background.warn(
+        `The leader of group ${this.identity.groupId} has assigned partitions of ${[...others].join(", ")} to this consumer, which has not subscribed to that. Nobody reads them. With KafkaJS in a group, give all members the same topics.`
+      );
+    return { ...share, partitions: share.partitions.filter(({ topic }) => !others.has(topic)) };
   }
   async #lead(joined, assignor) {
     const members = subscribersOf(joined);
@@ -10086,38 +10401,347 @@ var ConsumerMember = class extends Member {
 // client/consumer/handler-loop.ts
 init_node_20();
 var import_node_async_hooks = __toESM(require_node_async_hooks(), 1);
-var HandlerLoop = class {
-  /** The record that the handler has now. */
-  inHand;
-  /** The error of the handler or of a poll. */
-  failure;
-  /** Never rejects. */
-  ended;
-  /** Has the number of the handler's call. A record there would keep its whole response alive in each timer and socket. */
-  #context = new import_node_async_hooks.AsyncLocalStorage();
-  #calls = 0;
-  /** `putBack` gets the record whose handler has thrown. */
-  constructor(records, handler, putBack) {
-    this.ended = this.#run(records, handler, putBack);
+var import_promises9 = __toESM(require_promises(), 1);
+
+// client/consumer/readers.ts
+init_node_20();
+function placeOfBatch({ reader, offset, lastOffset }) {
+  return `${offset === lastOffset ? `offset ${offset}` : `offsets ${offset} to ${lastOffset}`} of ${reader.name}`;
+}
+var Readers = class {
+  /** Whether several partitions are handled at the same time. */
+  isConcurrent = false;
+  /** True if a position has moved without a record. `poll` clears it. */
+  hasMoved = false;
+  #background;
+  #onChange;
+  #all = /* @__PURE__ */ new Map();
+  /** The readers that may have chunks. Each reads one chunk in its turn. */
+  #waiting = /* @__PURE__ */ new Set();
+  /** For handlers: the readers that come before the waiting ones, because they are in the middle of a chunk or their wait is over. */
+  #preferred = /* @__PURE__ */ new Set();
+  /** With `keepPauses`: the application's last word on each partition, and on all others. */
+  #pauses = { byName: /* @__PURE__ */ new Map(), others: false };
+  #failures = /* @__PURE__ */ new Map();
+  #changes = /* @__PURE__ */ new Map();
+  #newPartitions;
+  #current;
+  /** Grows each time that the application has handled all records that it has got. */
+  #round = 0;
+  /** `onChange` runs when there may be something new to fetch. */
+  constructor(background, onChange, newPartitions) {
+    this.#newPartitions = newPartitions;
+    this.#background = background;
+    this.#onChange = onChange;
   }
-  /** Whether the running code belongs to the handler, which must not wait for its own end. */
-  get isCaller() {
-    return this.inHand !== void 0 && this.#context.getStore() === this.#calls;
+  get size() {
+    return this.#all.size;
   }
-  async #run(records, handler, putBack) {
+  all() {
+    return [...this.#all.values()];
+  }
+  find(partition) {
+    return this.#all.get(partitionName(partition));
+  }
+  /** Throws a RangeError if the partition is not assigned. */
+  get(partition) {
+    const reader = this.find(partition);
+    if (reader !== void 0) return reader;
+    throw new RangeError(`Partition ${partitionName(partition)} is not assigned to this consumer.`);
+  }
+  add(partitions) {
+    const { checkCrcs, maxDecompressedBytes } = this.#background.settings;
+    for (const partition of partitions) {
+      const reader = this.find(partition) ?? new PartitionReader(partition, checkCrcs, maxDecompressedBytes);
+      this.#all.set(reader.name, reader);
+      if (this.#pauses.byName.get(reader.name) ?? this.#pauses.others)
+        this.setPausedBy("application", reader, true);
+    }
+    this.#onChange();
+  }
+  remove(partitions) {
+    for (const reader of partitions.flatMap((partition) => this.find(partition) ?? [])) {
+      this.move(reader, "committed");
+      this.#waiting.delete(reader);
+      this.#preferred.delete(reader);
+      this.#all.delete(reader.name);
+    }
+  }
+  move(reader, ...to) {
+    reader.moveTo(...to);
+    this.#failures.delete(reader);
+    this.#onChange();
+    this.#announce(reader);
+  }
+  /** Resolves when the reader has moved or failed. */
+  changed(reader) {
+    const change = this.#changes.get(reader) ?? withResolvers();
+    this.#changes.set(reader, change);
+    return change.promise;
+  }
+  /** Without `partitions`, it means all. A timer may resume a partition that has gone to another member, so that is no error. */
+  setPaused(partitions, isPaused) {
+    const { keepPauses } = this.#background.settings;
+    const readers = partitions?.flatMap(
+      (one) => isPaused && !keepPauses ? this.get(one) : this.find(one) ?? []
+    );
+    for (const reader of readers ?? this.all()) this.setPausedBy("application", reader, isPaused);
+    if (!keepPauses) return;
+    if (partitions === void 0) Object.assign(this.#pauses, { byName: /* @__PURE__ */ new Map(), others: isPaused });
+    else for (const partition of partitions) this.#pauses.byName.set(partitionName(partition), isPaused);
+  }
+  setPausedBy(cause, reader, isPaused) {
+    reader.pausedBy[cause] = isPaused;
+    reader.isPaused = reader.pausedBy.application || reader.pausedBy.retry;
+    this.#offer(reader);
+    this.#onChange();
+  }
+  deliver(reader, chunk) {
+    reader.add(chunk);
+    this.#offer(reader);
+  }
+  /** A poll throws the error. The partition rests until then. */
+  fail(reader, error) {
+    this.#failures.set(reader, error);
+    this.#background.pollBell.ring();
+    this.#announce(reader);
+  }
+  hasFailed(reader) {
+    return this.#failures.has(reader);
+  }
+  /** Throws the failure of `only`, or of any partition that is not paused. That partition then tries again. */
+  throwFailure(only) {
+    for (const [reader, error] of this.#failures) {
+      if (only === void 0 ? reader.isPaused : reader !== only) continue;
+      this.#failures.delete(reader);
+      reader.waitsFor = "metadata";
+      this.#onChange();
+      throw error;
+    }
+  }
+  /** The application has handled the records in its hands. */
+  release() {
+    this.#round += 1;
+  }
+  /** Whether the position is past records that the application may still be handling. */
+  hasInHand({ inHand, position }) {
+    return inHand.round === this.#round && inHand.offset < position;
+  }
+  /** Returns the next record of any partition, or undefined if none is there. */
+  next() {
+    for (let reader = this.#current ?? this.#nextReader(); reader !== void 0; reader = this.#nextReader()) {
+      const delivery = reader.chunks[0]?.delivery;
+      if (delivery === void 0 || reader.isPaused) continue;
+      try {
+        const { position, epoch } = reader;
+        const record = reader.next();
+        if (record !== void 0) {
+          if (reader.inHand.round !== this.#round) this.#handOutFrom(reader, position, epoch);
+          return record;
+        }
+        this.hasMoved ||= reader.position !== position;
+      } catch (error) {
+        reader.rewind();
+        this.fail(reader, error);
+      }
+      if (reader.chunks.length > 0) this.#waiting.add(reader);
+      if (delivery.unreadChunks === 0 || this.#waiting.size === 0) this.#onChange();
+    }
+    return void 0;
+  }
+  /** For handlers: the reader whose turn it is. It is offered again when `finish` or a new chunk comes. */
+  nextInTurn() {
+    if (this.#current !== void 0) this.#preferred.add(this.#current);
+    this.#current = void 0;
+    for (const queue of [this.#preferred, this.#waiting])
+      for (const reader of queue) {
+        this.#preferred.delete(reader);
+        this.#waiting.delete(reader);
+        if (!reader.isPaused && reader.hasUnread) return reader;
+      }
+    return void 0;
+  }
+  /** Gives the reader the next turn. */
+  prefer(reader) {
+    this.#preferred.add(reader);
+    this.#background.pollBell.ring();
+  }
+  /** Hands out records of one partition. They are in hand until `finish` or `putBack`, whatever the other partitions do. */
+  take(reader, maxRecords) {
+    const { position, epoch } = reader;
+    const [chunk] = reader.chunks;
+    const records = reader.takeKept(maxRecords);
     try {
-      for await (const record of records) {
-        this.inHand = record;
-        const result = this.#context.run(this.#calls += 1, handler, record);
-        if (result !== void 0) await result;
-        this.inHand = void 0;
+      while (records.length < maxRecords && reader.chunks.length > 0) {
+        const { delivery } = reader.chunks[0];
+        const record = reader.next();
+        if (record !== void 0) records.push(record);
+        else {
+          if (delivery.unreadChunks === 0 || this.#waiting.size === 0) this.#onChange();
+          if (records.length === 0) break;
+        }
       }
     } catch (error) {
-      this.failure = { error };
-      if (this.inHand !== void 0) putBack(this.inHand);
-      this.inHand = void 0;
+      reader.rewind();
+      this.fail(reader, error);
     }
+    if (reader.waitsFor === "reading" && !reader.hasUnread) this.#onChange();
+    if (records.length === 0) {
+      if (reader.hasUnread) this.#waiting.add(reader);
+      return void 0;
+    }
+    this.#handOutFrom(reader, position, epoch);
+    const { offset } = records[0];
+    return {
+      reader,
+      records,
+      offset,
+      lastOffset: records.at(-1).offset,
+      count: records.length,
+      epoch: offset === position ? epoch : -1,
+      version: reader.version,
+      endsTurn: reader.chunks[0] !== chunk
+    };
+  }
+  /** The batch comes again: from `records`, if they are given and the reader has not moved, or else from the broker. */
+  putBack({ reader, offset, epoch, version }, records) {
+    if (records !== void 0 && reader.version === version) reader.keep(records, epoch);
+    else if (reader.position > offset) this.move(reader, offset);
+    reader.inHand.round = -1;
+  }
+  /** The call of the handler has ended. */
+  finish({ reader, endsTurn }) {
+    reader.inHand.round = -1;
+    const next = this.#all.get(reader.name);
+    if (next?.hasUnread) (endsTurn ? this.#waiting : this.#preferred).add(next);
+  }
+  #handOutFrom(reader, offset, epoch) {
+    const { inHand } = reader;
+    inHand.round = this.#round;
+    inHand.offset = offset;
+    inHand.epoch = epoch;
+    if (reader.beganAt !== void 0) return;
+    reader.beganAt = offset;
+    this.#newPartitions.haveBegun(reader);
+  }
+  #nextReader() {
+    this.#current = this.#waiting.values().next().value;
+    if (this.#current !== void 0) this.#waiting.delete(this.#current);
+    return this.#current;
+  }
+  #announce(reader) {
+    this.#changes.get(reader)?.resolve();
+    this.#changes.delete(reader);
+  }
+  #offer(reader) {
+    if (reader.isPaused || !reader.hasUnread) return;
+    if (reader !== this.#current) this.#waiting.add(reader);
+    this.#background.pollBell.ring();
+  }
+};
+
+// client/consumer/handler-loop.ts
+var HandlerLoop = class {
+  /** The first error of the handler, or of the consumer. */
+  failure;
+  /** Resolves when no further call will start. */
+  stopped;
+  /** Resolves when all calls have ended too. */
+  ended;
+  #parts;
+  /** By the name of the partition, the oldest first. */
+  #running = /* @__PURE__ */ new Map();
+  /** Has the id of the call. A record there would keep its whole response alive in each timer and socket. */
+  #context = new import_node_async_hooks.AsyncLocalStorage();
+  #calls = 0;
+  #turnEndsMs = 0;
+  constructor(parts) {
+    this.#parts = parts;
+    this.stopped = this.#run().catch((error) => void (this.failure ??= { error }));
+    this.ended = this.stopped.then(() => this.#drain());
+  }
+  /** The oldest first. */
+  get running() {
+    return [...this.#running.values()];
+  }
+  /** The call to which the running code belongs. */
+  get caller() {
+    const id = this.#context.getStore();
+    return this.running.find((call2) => call2.id === id);
+  }
+  get #isOver() {
+    return this.failure !== void 0 || this.#parts.isClosing();
+  }
+  get #mayStart() {
+    return this.#running.size < this.#parts.concurrency && !this.#isOver && !this.#parts.ownership.hasChanges;
+  }
+  async #run() {
+    const { background, ownership, commits, check } = this.#parts;
+    for (; ; ) {
+      await (0, import_promises9.setImmediate)();
+      while (!this.#isOver && this.#running.size === 0 && ownership.hasChanges) await ownership.runChanges();
+      if (this.#isOver) return;
+      let waitMs = Infinity;
+      if (this.#mayStart) {
+        check();
+        this.#turnEndsMs = performance.now() + TURN_MS;
+        this.#startCalls();
+        waitMs = Math.max(TURN_MS, commits.dueMs - performance.now());
+      }
+      await background.pollBell.wait(waitMs);
+    }
+  }
+  async #drain() {
+    this.#parts.batches.close();
+    while (this.#running.size > 0) await this.#parts.background.pollBell.wait();
     this.#context.disable();
+  }
+  #startCalls() {
+    const { background, readers } = this.#parts;
+    while (this.#mayStart) {
+      const nowMs2 = performance.now();
+      if (nowMs2 >= this.#turnEndsMs || background.hasFailure) return background.pollBell.ring();
+      const reader = readers.nextInTurn();
+      if (reader === void 0) return;
+      if (!this.#running.has(reader.name)) this.#start(reader, nowMs2);
+    }
+  }
+  #start(reader, sinceMs) {
+    const batch = this.#parts.batches.take(reader);
+    if (batch === void 0) return;
+    const id = this.#calls += 1;
+    this.#running.set(reader.name, { id, batch, sinceMs });
+    try {
+      const result = this.#context.run(id, this.#parts.handle, batch);
+      if (result === void 0) return this.#end(batch);
+      Promise.resolve(result).then(
+        () => this.#goOn(batch),
+        (error) => this.#fail(batch, error)
+      );
+    } catch (error) {
+      this.#fail(batch, error);
+    }
+  }
+  /** Starts the next call without a turn of `#run`, which would cost more than a quick handler. */
+  #goOn(batch) {
+    this.#end(batch);
+    this.#startCalls();
+    if (this.#running.size < this.#parts.concurrency) this.#parts.background.pollBell.ring();
+  }
+  #fail(batch, error) {
+    const { background, readers } = this.#parts;
+    this.failure ??= { error };
+    readers.putBack(batch);
+    this.#end(batch);
+    background.pollBell.ring();
+    background.warn(
+      `The handler has failed at ${placeOfBatch(batch)}. The consumer stops before that ${batch.count === 1 ? "record" : "batch"}.`
+    );
+  }
+  #end(batch) {
+    this.#running.delete(batch.reader.name);
+    this.#parts.readers.finish(batch);
+    if (this.#running.size > 0 && this.#isOver) void this.#parts.commits.autoCommit();
   }
 };
 
@@ -10148,7 +10772,7 @@ init_properties2();
 var MiB = 1024 * 1024;
 var DEFAULTS3 = {
   groupProtocol: "classic",
-  assignors: [rangeAssignor, cooperativeStickyAssignor],
+  assignors: [rangeAssignor, cooperativeStickyAssignor, kafkaJsAssignor],
   sessionTimeoutMs: 45e3,
   heartbeatIntervalMs: 3e3,
   maxPollIntervalMs: 3e5,
@@ -10184,6 +10808,7 @@ var RULES3 = {
     autoCommitIntervalMs: "number",
     autoOffsetReset: "own",
     readCommitted: "flag",
+    keepPauses: "flag",
     fetchMinBytes: "number",
     fetchMaxWaitMs: "number",
     fetchMaxBytes: "number",
@@ -10298,357 +10923,122 @@ function resetOf(text) {
   return { agoMs };
 }
 
-// client/consumer/partition-reader.ts
-init_node_20();
-
-// common/protocol/control-records.ts
-init_node_20();
-init_errors();
-var ABORT = 0;
-var COMMIT = 1;
-function readEndMarker(batch) {
-  const [record] = decodeRecords(batch);
-  if (record === void 0) return void 0;
-  const { key, value, timestamp } = record;
-  if (key === null || key.length < 4) {
-    throw new KafkaError("CORRUPT_MESSAGE", `the control batch at offset ${batch.baseOffset} has no type`);
-  }
-  const type = key.readInt16BE(2);
-  if (type !== ABORT && type !== COMMIT) return void 0;
-  if (value === null || value.length < 6) {
-    throw new KafkaError(
-      "CORRUPT_MESSAGE",
-      `the marker at offset ${batch.baseOffset} has no coordinator epoch`
-    );
-  }
-  return { isAborted: type === ABORT, coordinatorEpoch: value.readInt32BE(2), timestamp };
-}
-
-// client/consumer/partition-reader.ts
-init_errors();
-init_schema();
-function placeOf(record) {
-  return `offset ${record.offset} of ${partitionName(record)}`;
-}
-var NO_HEADERS2 = Object.freeze([]);
-var PartitionReader = class {
-  topic;
-  partition;
-  name;
-  topicId = ZERO_UUID;
-  /** Where the reader starts. It is undefined once a broker has turned it into `position`. */
-  start = "committed";
-  /** The offset of the next record to hand out, and the leader epoch of the record before it. */
-  position = -1;
-  epoch = -1;
-  /** The position before the first record that was handed out. */
-  beganAt;
-  /** The position before the records that were handed out in `round` (readers.ts). */
-  inHand = { round: -1, offset: -1, epoch: -1 };
-  /** The last offset that this consumer has committed. */
-  committedOffset;
-  /** The offset of the next fetch, and the leader epoch of the record before it. */
-  fetchOffset = -1;
-  fetchEpoch = -1;
-  /** The end of what this consumer may read, by the latest fetch. */
-  endOffset;
-  /** Grows whenever the answers to earlier requests become useless. */
-  version = 0;
-  /** It is paused while the application wants that, or while a failed record waits for its retry. */
-  pausedBy = { application: false, retry: false };
-  isPaused = false;
-  /** What must happen before the next request about this partition. */
-  waitsFor;
-  /** Since when the metadata has an older leader epoch than the position. */
-  staleSinceMs;
-  chunks = [];
-  #checkCrcs;
-  #maxDecompressedBytes;
-  #abortedProducers = /* @__PURE__ */ new Set();
-  #nextBatch = 0;
-  #cursor;
-  #baseOffset = 0;
-  #lastOffset = 0;
-  #baseTimestamp = 0;
-  #timestampType = "CreateTime";
-  #batchEpoch = -1;
-  constructor({ topic, partition }, checkCrcs, maxDecompressedBytes) {
-    this.topic = topic;
-    this.partition = partition;
-    this.name = partitionName(this);
-    this.#checkCrcs = checkCrcs;
-    this.#maxDecompressedBytes = maxDecompressedBytes;
-  }
-  /** Drops what is fetched ahead. */
-  moveTo(place, epoch = -1) {
-    this.start = typeof place === "number" ? void 0 : place;
-    this.position = this.fetchOffset = typeof place === "number" ? place : -1;
-    this.epoch = this.fetchEpoch = epoch;
-    this.version += 1;
-    this.waitsFor = void 0;
-    while (this.chunks.length > 0) this.#endChunk();
-  }
-  /** Drops what is fetched ahead, and keeps the position. */
-  rewind() {
-    this.moveTo(this.start ?? this.position, this.epoch);
-  }
-  add(chunk) {
-    const last = chunk.batches.at(-1);
-    this.fetchOffset = Math.max(this.fetchOffset, last.lastOffset + 1);
-    this.fetchEpoch = last.leaderEpoch;
-    chunk.delivery.unreadChunks += 1;
-    this.chunks.push(chunk);
-  }
-  /** Returns the next record of the first chunk. At its end, drops the chunk and returns undefined. Throws CORRUPT_MESSAGE. */
-  next() {
-    try {
-      do {
-        const cursor2 = this.#cursor;
-        if (cursor2 === void 0) continue;
-        while (cursor2.next()) {
-          const offset = this.#baseOffset + cursor2.offsetDelta;
-          if (offset >= this.position) return this.#handOut(cursor2, offset);
-        }
-        this.#passBatch();
-      } while (this.#openBatch());
-    } catch (error) {
-      throw new KafkaError(
-        "CORRUPT_MESSAGE",
-        `The batch at offset ${this.#baseOffset} of ${this.name} cannot be read: ${error.text}. To skip it, seek to offset ${this.#lastOffset + 1}.`
-      );
-    }
-    this.#endChunk();
-    return void 0;
-  }
-  #handOut(cursor2, offset) {
-    const timestampType = this.#timestampType;
-    this.position = offset + 1;
-    this.epoch = this.#batchEpoch;
-    return {
-      topic: this.topic,
-      partition: this.partition,
-      offset,
-      timestamp: this.#baseTimestamp + (timestampType === "CreateTime" ? cursor2.timestampDelta : 0),
-      timestampType,
-      leaderEpoch: this.#batchEpoch,
-      key: cursor2.key ?? null,
-      value: cursor2.value ?? null,
-      headers: cursor2.headerCount === 0 ? NO_HEADERS2 : cursor2.headers().map(({ key, value }) => ({ key: key.toString(), value: value ?? null }))
-    };
-  }
-  /** Returns false at the end of the chunk. A batch that is not for the application gets no cursor. */
-  #openBatch() {
-    const chunk = this.chunks[0];
-    const batch = chunk.batches[this.#nextBatch++];
-    if (batch === void 0) return false;
-    this.#baseOffset = batch.baseOffset;
-    this.#lastOffset = batch.lastOffset;
-    this.#batchEpoch = batch.leaderEpoch;
-    this.#timestampType = batch.timestampType;
-    this.#baseTimestamp = this.#timestampType === "CreateTime" ? batch.baseTimestamp : batch.maxTimestamp;
-    if (this.#checkCrcs && !batch.isIntact()) throw new KafkaError("CORRUPT_MESSAGE", "its checksum is wrong");
-    if (this.#isAborted(batch, chunk) || batch.isControl || batch.recordCount === 0) this.#passBatch();
-    else this.#cursor = recordsOf(batch, this.#maxDecompressedBytes);
-    return true;
-  }
-  /** A producer's batches are aborted from the first offset of an aborted transaction up to its marker. */
-  #isAborted(batch, { aborted: aborted2 }) {
-    if (!batch.isTransactional) return false;
-    while (aborted2.length > 0 && aborted2.at(-1).firstOffset <= this.#lastOffset)
-      this.#abortedProducers.add(aborted2.pop().producerId);
-    if (!this.#abortedProducers.has(batch.producerId)) return false;
-    if (batch.isControl && readEndMarker(batch)?.isAborted) this.#abortedProducers.delete(batch.producerId);
-    return true;
-  }
-  /** Compaction may have removed the last records of a batch, so the position moves to its end. */
-  #passBatch() {
-    this.#cursor = void 0;
-    if (this.#lastOffset < this.position) return;
-    this.position = this.#lastOffset + 1;
-    this.epoch = this.#batchEpoch;
-  }
-  #endChunk() {
-    this.chunks.shift().delivery.unreadChunks -= 1;
-    this.#nextBatch = 0;
-    this.#cursor = void 0;
-    if (this.#abortedProducers.size > 0) this.#abortedProducers.clear();
-  }
-};
-
-// client/consumer/readers.ts
-init_node_20();
-var Readers = class {
-  /** True if a position has moved without a record. `poll` clears it. */
-  hasMoved = false;
-  #background;
-  #onChange;
-  #all = /* @__PURE__ */ new Map();
-  /** The readers that may have chunks. Each reads one chunk in its turn. */
-  #waiting = /* @__PURE__ */ new Set();
-  #failures = /* @__PURE__ */ new Map();
-  #changes = /* @__PURE__ */ new Map();
-  #newPartitions;
-  #current;
-  /** Grows each time that the application has handled all records that it has got. */
-  #round = 0;
-  /** `onChange` runs when there may be something new to fetch. */
-  constructor(background, onChange, newPartitions) {
-    this.#newPartitions = newPartitions;
-    this.#background = background;
-    this.#onChange = onChange;
-  }
-  all() {
-    return [...this.#all.values()];
-  }
-  find(partition) {
-    return this.#all.get(partitionName(partition));
-  }
-  /** Throws a RangeError if the partition is not assigned. */
-  get(partition) {
-    const reader = this.find(partition);
-    if (reader !== void 0) return reader;
-    throw new RangeError(`Partition ${partitionName(partition)} is not assigned to this consumer.`);
-  }
-  add(partitions) {
-    const { checkCrcs, maxDecompressedBytes } = this.#background.settings;
-    for (const partition of partitions) {
-      const reader = this.find(partition) ?? new PartitionReader(partition, checkCrcs, maxDecompressedBytes);
-      this.#all.set(reader.name, reader);
-    }
-    this.#onChange();
-  }
-  remove(partitions) {
-    for (const reader of partitions.flatMap((partition) => this.find(partition) ?? [])) {
-      this.move(reader, "committed");
-      this.#waiting.delete(reader);
-      this.#all.delete(reader.name);
-    }
-  }
-  move(reader, ...to) {
-    reader.moveTo(...to);
-    this.#failures.delete(reader);
-    this.#onChange();
-    this.#announce(reader);
-  }
-  /** Resolves when the reader has moved or failed. */
-  changed(reader) {
-    const change = this.#changes.get(reader) ?? withResolvers();
-    this.#changes.set(reader, change);
-    return change.promise;
-  }
-  setPaused(partitions, isPaused) {
-    for (const reader of partitions.map((partition) => this.get(partition)))
-      this.setPausedBy("application", reader, isPaused);
-  }
-  setPausedBy(cause, reader, isPaused) {
-    reader.pausedBy[cause] = isPaused;
-    reader.isPaused = reader.pausedBy.application || reader.pausedBy.retry;
-    this.#offer(reader);
-    this.#onChange();
-  }
-  /** The record comes again. Returns its reader, unless the partition is no longer assigned. */
-  putBack(record) {
-    const reader = this.find(record);
-    if (reader !== void 0 && reader.position > record.offset) this.move(reader, record.offset);
-    return reader;
-  }
-  deliver(reader, chunk) {
-    reader.add(chunk);
-    this.#offer(reader);
-  }
-  /** A poll throws the error. The partition rests until then. */
-  fail(reader, error) {
-    this.#failures.set(reader, error);
-    this.#background.pollBell.ring();
-    this.#announce(reader);
-  }
-  hasFailed(reader) {
-    return this.#failures.has(reader);
-  }
-  /** Throws the failure of `only`, or of any partition that is not paused. That partition then tries again. */
-  throwFailure(only) {
-    for (const [reader, error] of this.#failures) {
-      if (only === void 0 ? reader.isPaused : reader !== only) continue;
-      this.#failures.delete(reader);
-      reader.waitsFor = "metadata";
-      this.#onChange();
-      throw error;
-    }
-  }
-  /** The application has handled the records in its hands. */
-  release() {
-    this.#round += 1;
-  }
-  /** Whether the position is past records that the application may still be handling. */
-  hasInHand({ inHand, position }) {
-    return inHand.round === this.#round && inHand.offset < position;
-  }
-  /** Returns the next record of any partition, or undefined if none is there. */
-  next() {
-    for (let reader = this.#current ?? this.#nextReader(); reader !== void 0; reader = this.#nextReader()) {
-      const delivery = reader.chunks[0]?.delivery;
-      if (delivery === void 0 || reader.isPaused) continue;
-      try {
-        const { position, epoch } = reader;
-        const record = reader.next();
-        if (record !== void 0) {
-          if (reader.inHand.round !== this.#round) this.#handOutFrom(reader, position, epoch);
-          return record;
-        }
-        this.hasMoved ||= reader.position !== position;
-      } catch (error) {
-        reader.rewind();
-        this.fail(reader, error);
-      }
-      if (reader.chunks.length > 0) this.#waiting.add(reader);
-      if (delivery.unreadChunks === 0 || this.#waiting.size === 0) this.#onChange();
-    }
-    return void 0;
-  }
-  #handOutFrom(reader, offset, epoch) {
-    const { inHand } = reader;
-    inHand.round = this.#round;
-    inHand.offset = offset;
-    inHand.epoch = epoch;
-    if (reader.beganAt !== void 0) return;
-    reader.beganAt = offset;
-    this.#newPartitions.haveBegun(reader);
-  }
-  #nextReader() {
-    this.#current = this.#waiting.values().next().value;
-    if (this.#current !== void 0) this.#waiting.delete(this.#current);
-    return this.#current;
-  }
-  #announce(reader) {
-    this.#changes.get(reader)?.resolve();
-    this.#changes.delete(reader);
-  }
-  #offer(reader) {
-    if (reader.isPaused || reader.chunks.length === 0) return;
-    if (reader !== this.#current) this.#waiting.add(reader);
-    this.#background.pollBell.ring();
-  }
-};
-
 // client/consumer/retries.ts
 init_node_20();
-var import_node_util5 = __toESM(require_node_util(), 1);
+
+// client/consumer/dead-letters.ts
+init_node_20();
+var import_node_util6 = __toESM(require_node_util(), 1);
 
 // client/dead-letter.ts
 init_node_20();
-function deadLetterOf(topic, exception, message, { place, content }) {
+var FACT_PREFIX = "__streams.errors.";
+function deadLetterOf(topic, exception, message, { place, content }, more = {}) {
   const facts = {
     exception,
     message,
-    ...place && { topic: place.topic, partition: place.partition, offset: place.offset }
+    ...place && { topic: place.topic, partition: place.partition, offset: place.offset },
+    ...more
   };
-  const added = Object.entries(facts).map(([name, fact]) => ({
-    key: `__streams.errors.${name}`,
-    value: String(fact)
-  }));
+  const added = Object.entries(facts).filter(([, fact]) => fact !== void 0).map(([name, fact]) => ({ key: FACT_PREFIX + name, value: String(fact) }));
   const { key = null, value = null, headers = [] } = content ?? {};
   return { topic, key, value, headers: [...headers, ...added] };
 }
+
+// client/consumer/error-text.ts
+init_node_20();
+var import_node_util5 = __toESM(require_node_util(), 1);
+var MAX_MESSAGE_CHARS = 1e3;
+var MAX_STACK_CHARS = 4e3;
+var MAX_CAUSES = 5;
+function classOf(error) {
+  const { name = "Error", stack } = error ?? {};
+  return name === "Error" && stack !== void 0 && error.constructor?.name || String(name);
+}
+function messageOf(error) {
+  return (ownMessageOf(error) || causeOf(error) || classOf(error)).slice(0, MAX_MESSAGE_CHARS);
+}
+function causeOf(error) {
+  const chain = [error];
+  for (const link of chain) {
+    const { cause, errors } = link ?? {};
+    for (const next of [cause, ...Array.isArray(errors) ? errors : []])
+      if (next !== void 0 && next !== null && chain.length <= MAX_CAUSES && !chain.includes(next))
+        chain.push(next);
+  }
+  const messages = chain.slice(1).map((link) => typeof link === "string" ? link : link?.message);
+  const texts = messages.filter((message) => typeof message === "string" && message !== "");
+  return texts.join("; ").slice(0, MAX_MESSAGE_CHARS) || void 0;
+}
+function stackOf(error) {
+  const stack = error?.stack;
+  return typeof stack === "string" ? stack.slice(0, MAX_STACK_CHARS) : void 0;
+}
+function reasonOf(error) {
+  const [message, cause] = [messageOf(error), causeOf(error)];
+  return cause === void 0 || message.includes(cause) ? message : `${message}: ${cause}`;
+}
+function ownMessageOf(error) {
+  const message = error?.message ?? error;
+  return typeof message === "string" ? message : (0, import_node_util5.inspect)(message);
+}
+
+// client/consumer/dead-letters.ts
+var MAX_LETTER_BYTES = 100 * 2 ** 20;
+var DeadLetters = class {
+  topic;
+  #background;
+  #producer;
+  constructor(background, topic) {
+    if (!/^[\w.-]{1,249}$/.test(topic))
+      throw new RangeError(`The option deadLetter is ${(0, import_node_util6.inspect)(topic)}. It must be the name of a topic.`);
+    this.#background = background;
+    this.topic = topic;
+  }
+  /** Otherwise a wrong topic would show only at the first failure. */
+  async warnIfUnusable() {
+    const { cluster, signal, warn } = this.#background;
+    const metadata = await cluster.metadata([this.topic], { signal }).catch(() => void 0);
+    const error = errorOf(metadata?.topics[0] ?? { errorCode: 0 });
+    if (isOneOf(error, "UNKNOWN_TOPIC_OR_PARTITION"))
+      warn(
+        `The dead-letter topic ${this.topic} does not exist. Create it. Unless the brokers create topics on demand, the first dead letter will stop this consumer.`
+      );
+    else if (isOneOf(error, "TOPIC_AUTHORIZATION_FAILED"))
+      warn(
+        `This user may not write to the dead-letter topic ${this.topic}. Give it the permission Write, or the first dead letter will stop this consumer.`
+      );
+  }
+  /** Resolves when the letter is stored. */
+  async write(record, error) {
+    const { cluster, settings } = this.#background;
+    const producer = this.#producer ??= new Producer(cluster, {
+      // The record may have passed its topic's size limit only because it was compressed.
+      compression: "gzip",
+      maxRequestBytes: MAX_LETTER_BYTES,
+      bufferBytes: MAX_LETTER_BYTES
+    });
+    const content = { ...record, headers: record.headers.filter(({ key }) => !key.startsWith(FACT_PREFIX)) };
+    const send2 = (more) => producer.send(
+      deadLetterOf(this.topic, classOf(error), messageOf(error), { place: record, content }, more)
+    );
+    try {
+      await send2({
+        timestamp: record.timestamp,
+        group: settings.groupId,
+        cause: causeOf(error),
+        stacktrace: stackOf(error)
+      });
+    } catch (refusal) {
+      if (!isOneOf(refusal, "MESSAGE_TOO_LARGE")) throw refusal;
+      await send2();
+    }
+  }
+  async close() {
+    await this.#producer?.close({ timeoutMs: 0 }).catch(() => {
+    });
+  }
+};
 
 // client/consumer/retries.ts
 var RULES4 = {
@@ -10659,101 +11049,193 @@ var RULES4 = {
     { names: /^maxretrytime$/, write: "maxBackoffMs" }
   ]
 };
-var MAX_MESSAGE_CHARS = 1e3;
 var MAX_TIMER_MS5 = 2 ** 31 - 1;
-var MAX_LETTER_BYTES = 100 * 2 ** 20;
 var Retries = class {
   #background;
   #readers;
+  #state;
+  #options;
   #retry;
-  #topic;
-  /** The key is the partition's name, so a rebalance does not reset the number of attempts. */
-  #failed = /* @__PURE__ */ new Map();
-  #producer;
-  constructor(background, readers, { retry, deadLetter }) {
-    if (deadLetter !== void 0 && !/^[\w.-]{1,249}$/.test(deadLetter))
-      throw new RangeError(
-        `The option deadLetter of run is ${(0, import_node_util5.inspect)(deadLetter)}. It must be the name of a topic.`
-      );
+  #letters;
+  #histories = /* @__PURE__ */ new Map();
+  constructor(background, readers, state, options) {
+    const { retry = { retries: 0 }, deadLetter } = options;
     this.#background = background;
     this.#readers = readers;
-    this.#retry = checkedOptions(RULES4, retry ?? { retries: 0 }, background.warn);
-    this.#topic = deadLetter;
+    this.#state = state;
+    this.#options = options;
+    this.#retry = checkedOptions(RULES4, retry, background.warn);
+    this.#letters = deadLetter === void 0 ? void 0 : new DeadLetters(background, deadLetter);
+    void this.#letters?.warnIfUnusable();
   }
-  /** A shutdown often makes a handler fail. So while the consumer closes, a failed record stays for the next start. */
-  around(handler, isClosing) {
-    return async (given2) => {
-      const record = { ...given2 };
-      const attempt = this.#takeAttempts(record) + 1;
-      try {
-        await handler(given2);
-      } catch (error) {
-        const { retries = 5, isRetriable: isRetriable2 = () => true } = this.#retry;
-        const failure = `The handler has failed at ${placeOf(record)}, in attempt ${attempt} (${messageOf(error)}).`;
-        if (isClosing()) {
-          this.#readers.putBack(record);
-          this.#background.warn(`${failure} The consumer closes before that record.`);
-        } else if (attempt <= retries && isRetriable2(error)) this.#backOff(record, attempt, failure);
-        else await this.#giveUp(record, error, failure);
-      }
-    };
+  /** How many records the partition's next batch must have, if it begins with a record that has failed. */
+  sizeOfRetry(reader) {
+    const history = this.#historyOf(reader);
+    if (history === void 0) return void 0;
+    const [{ failed, split, letters }, { position }] = [history, reader];
+    if (letters.includes(position) || split && split.from <= position && position <= split.to) return 1;
+    return failed?.offset === position ? failed.count : void 0;
+  }
+  /** Rejects only if the consumer must stop. */
+  async attempt(batch, handler) {
+    const { reader, offset } = batch;
+    const records = batch.records.map(copyOf);
+    const history = this.#update(batch);
+    const failed = history?.failed?.offset === offset ? history.failed : void 0;
+    if (failed?.timer !== void 0) return this.#pause(batch, records);
+    if (batch.count === 1 && history?.letters.includes(offset))
+      return this.#background.warn(
+        `The record at ${placeOfBatch(batch)} is in topic ${this.#letters.topic} already. The consumer goes on after it.`
+      );
+    if (failed !== void 0) history.failed = void 0;
+    try {
+      await handler(batch.records);
+    } catch (error) {
+      const attempt = (failed?.attempts ?? 0) + 1;
+      const next = this.#nextAfter(error, attempt, batch);
+      const failure = `The handler has failed at ${placeOfBatch(batch)}, in attempt ${attempt} (${reasonOf(error)}).`;
+      void this.#tell(error, { records, attempt, next });
+      if (next === "retry") this.#backOff(batch, records, attempt, failure);
+      else if (next === "deadLetter") await this.#giveUp(reader, records[0], error, failure);
+      else if (next === "split") {
+        this.#open(reader).split = { from: offset, to: records.at(-1).offset };
+        this.#readers.putBack(batch, records);
+        this.#background.warn(`${failure} Its records now come one by one.`);
+      } else if (this.#state.isClosing() && (this.#options.retry ?? this.#letters) !== void 0) {
+        this.#readers.putBack(batch);
+        this.#background.warn(
+          `${failure} The consumer closes before that ${batch.count === 1 ? "record" : "batch"}.`
+        );
+      } else throw error;
+    }
   }
   async close() {
-    for (const { timer } of this.#failed.values()) clearTimeout(timer);
-    await this.#producer?.close({ timeoutMs: 0 }).catch(() => {
-    });
+    for (const { failed } of this.#histories.values()) clearTimeout(failed?.timer);
+    await this.#letters?.close();
   }
-  #takeAttempts(record) {
-    const failed = this.#failed.size === 0 ? void 0 : this.#failed.get(partitionName(record));
-    if (failed === void 0) return 0;
-    clearTimeout(failed.timer);
-    this.#failed.delete(partitionName(record));
-    return failed.offset === record.offset ? failed.attempts : 0;
+  #nextAfter(error, attempt, { count }) {
+    const { retries = 5, isRetriable: isRetriable2 = () => true } = this.#retry;
+    if (this.#state.isClosing()) return "stop";
+    if (attempt <= retries && isRetriable2(error)) return "retry";
+    if (this.#letters === void 0) return "stop";
+    return count > 1 ? "split" : "deadLetter";
   }
-  #backOff(record, attempts, failure) {
+  async #tell(error, failure) {
+    try {
+      await this.#options.onFailure?.(error, { ...failure, records: failure.records.map(copyOf) });
+    } catch (thrown) {
+      this.#background.warn(
+        `onFailure has failed, which changes nothing for the records: ${reasonOf(thrown)}`
+      );
+    }
+  }
+  #backOff(batch, records, attempts, failure) {
     const { backoffMs: backoffMs2 = 1e3, maxBackoffMs = Math.max(3e4, backoffMs2) } = this.#retry;
     const waitMs = Math.min(backoffMs2 * 2 ** Math.min(attempts - 1, 31), maxBackoffMs, MAX_TIMER_MS5);
-    const reader = this.#readers.putBack(record);
-    if (reader === void 0) return;
-    this.#readers.setPausedBy("retry", reader, true);
-    const timer = setTimeout(() => this.#readers.setPausedBy("retry", reader, false), waitMs);
-    this.#failed.set(reader.name, { offset: record.offset, attempts, timer });
-    this.#background.warn(`${failure} The record comes again in ${waitMs} ms.`);
+    const { offset, count, reader: former } = batch;
+    const history = this.#open(former);
+    clearTimeout(history.failed?.timer);
+    const timer = setTimeout(() => {
+      history.failed.timer = void 0;
+      const reader = this.#readers.find(former);
+      if (reader === void 0) return;
+      this.#readers.setPausedBy("retry", reader, false);
+      this.#readers.prefer(reader);
+    }, waitMs);
+    history.failed = { offset, count, attempts, timer };
+    this.#pause(batch, records);
+    this.#background.warn(`${failure} The ${count === 1 ? "record" : "batch"} comes again in ${waitMs} ms.`);
   }
-  async #giveUp(record, error, failure) {
-    const [topic, { cluster, warn }] = [this.#topic, this.#background];
-    if (topic === void 0) throw error;
+  #pause(batch, records) {
+    this.#readers.putBack(batch, records);
+    this.#readers.setPausedBy("retry", batch.reader, true);
+  }
+  async #giveUp(reader, record, error, failure) {
+    const { topic } = this.#letters;
     if (topic === record.topic)
       throw new Error(
         `${failure} This consumer reads its own dead letters. Take ${topic} out of its subscription.`,
         { cause: error }
       );
-    const name = error?.name ?? "Error";
-    try {
-      this.#producer ??= new Producer(cluster, {
-        // The record may have passed its topic's size limit only because it was compressed.
-        compression: "gzip",
-        maxRequestBytes: MAX_LETTER_BYTES,
-        bufferBytes: MAX_LETTER_BYTES
-      });
-      await this.#producer.send(
-        deadLetterOf(topic, name, messageOf(error), { place: record, content: record })
-      );
-    } catch (cause) {
-      throw new Error(`${failure} Its dead letter cannot be written to ${topic}: ${messageOf(cause)}`, {
+    await this.#letters.write(record, error).catch((cause) => {
+      throw new Error(`${failure} Its dead letter cannot be written to ${topic}: ${reasonOf(cause)}`, {
         cause
       });
+    });
+    if (this.#state.isLost()) this.#open(reader).letters.push(record.offset);
+    this.#background.warn(`${failure} The record is now in topic ${topic}.`);
+  }
+  /** Forgets the failures that the partition has left behind. */
+  #update({ reader, offset }) {
+    const history = this.#historyOf(reader);
+    if (history === void 0) return void 0;
+    if (history.failed !== void 0 && history.failed.offset < offset) {
+      clearTimeout(history.failed.timer);
+      history.failed = void 0;
     }
-    warn(`${failure} The record is now in topic ${topic}.`);
+    if (history.split !== void 0 && history.split.to < offset) history.split = void 0;
+    history.letters = history.letters.filter((one) => one >= (reader.committedOffset ?? reader.beganAt));
+    if (history.failed ?? history.split ?? history.letters.length > 0) return history;
+    this.#histories.delete(keyOf(reader));
+    return void 0;
+  }
+  #historyOf(reader) {
+    return this.#histories.size === 0 ? void 0 : this.#histories.get(keyOf(reader));
+  }
+  #open(reader) {
+    const history = this.#historyOf(reader) ?? { letters: [] };
+    this.#histories.set(keyOf(reader), history);
+    return history;
   }
 };
-function messageOf(error) {
-  const message = error?.message ?? error;
-  return (typeof message === "string" ? message : (0, import_node_util5.inspect)(message)).slice(0, MAX_MESSAGE_CHARS);
+function keyOf({ topicId, name }) {
+  return `${topicId} ${name}`;
+}
+
+// client/consumer/run-options.ts
+init_node_20();
+var MAX_TIMER_MS6 = 2 ** 31 - 1;
+var RUN_KINDS = {
+  ...STOP_KINDS,
+  concurrency: "number",
+  retry: "object",
+  deadLetter: "text",
+  onFailure: "function"
+};
+var KINDS3 = { run: RUN_KINDS, runBatch: { ...RUN_KINDS, maxRecords: "number", maxWaitMs: "number" } };
+function runSettingsOf(owner, handler, options, { autoCommit, maxPollRecords }, warn) {
+  const isBatch = owner === "runBatch";
+  if (typeof handler !== "function")
+    throw new TypeError(
+      `${owner} needs a function, not ${kindOf(handler)}. Write ${owner}(async (${isBatch ? "records" : "record"}) => { \u2026 }).`
+    );
+  const rules = {
+    owner,
+    kinds: KINDS3[owner],
+    foreign: [
+      {
+        names: /^autocommit$/,
+        write: "it among the options of the Consumer",
+        harms: (value) => !value && autoCommit
+      },
+      { names: /^partitionsconsumedconcurrently$/, write: "concurrency" },
+      { names: /^(maxrecords|maxwaitms|eachbatch)$/, write: "runBatch(handler, { maxRecords, maxWaitMs })" }
+    ]
+  };
+  const given2 = checkedOptions(rules, options, warn);
+  const { concurrency = 1 } = given2;
+  const { maxRecords = maxPollRecords, maxWaitMs = 0 } = isBatch ? given2 : { maxRecords: 1 };
+  for (const [name, value] of Object.entries({ concurrency, maxRecords }))
+    if (value < 1 || value !== Math.floor(value))
+      throw new RangeError(`The option ${name} of ${owner} is ${value}. It must be a whole number from 1 on.`);
+  if (maxWaitMs > MAX_TIMER_MS6)
+    throw new RangeError(
+      `The option maxWaitMs of ${owner} is ${maxWaitMs}. It must be at most ${MAX_TIMER_MS6}.`
+    );
+  return { ...given2, concurrency, maxRecords, maxWaitMs };
 }
 
 // client/consumer/consumer.ts
-var TURN_MS = 5;
 var ONE_READER = "Another poll of this consumer is under way, or a call of run. Wait for it first.";
 var CLUSTER_CLOSED = new KafkaError("NETWORK_EXCEPTION", "Its Cluster was closed first.");
 var LISTENER_RULES = {
@@ -10774,6 +11256,10 @@ var Consumer = class {
   #idleCheck;
   #isPolling = false;
   #polledMs = Infinity;
+  /** When the member last left its group because the application was too slow. */
+  #leftMs = -Infinity;
+  /** Whether `positions` must find out which call of the handler asks. */
+  #tellsCallsApart = false;
   #turnEndsMs = 0;
   #closing;
   /** Connects only when it has topics. Throws a RangeError if an option is wrong. */
@@ -10797,7 +11283,7 @@ var Consumer = class {
   /** Joins the group at the next poll. Another call replaces the topics and the listeners. */
   subscribe(topics, listeners = {}) {
     this.#needGroup("subscribe");
-    if (!(["string", "function"].includes(typeof topics) || Array.isArray(topics) || import_node_util6.types.isRegExp(topics)))
+    if (!(["string", "function"].includes(typeof topics) || Array.isArray(topics) || import_node_util7.types.isRegExp(topics)))
       throw new RangeError(`subscribe needs a topic, an array of topics or a RegExp, not ${kindOf(topics)}.`);
     const wanted = typeof topics === "string" ? [topics] : "map" in topics ? [...new Set(topics)] : topics;
     if (Array.isArray(wanted) && (wanted.length === 0 || wanted.some((name) => !name || typeof name !== "string")))
@@ -10879,14 +11365,17 @@ var Consumer = class {
     };
     return cluster.retry(`Finding the position of ${partitionName(partition)}`, attempt, options);
   }
-  /** The positions that are known now. `commit` takes them, and so does the producer's `sendOffsets`. */
+  /**
+   * The positions that are known now. `commit` takes them, and so does the producer's `sendOffsets`. With `runBatch` or `concurrency`,
+   * they pass only finished records, and those of the handler's call that asks.
+   */
   positions() {
-    return this.#readers.all().filter(({ start }) => start === void 0).map(({ topic, partition, position, epoch }) => ({
-      topic,
-      partition,
-      offset: position,
-      leaderEpoch: epoch
-    }));
+    const own = this.#loop?.caller?.batch.reader;
+    return this.#readers.all().filter(({ start }) => start === void 0).map((reader) => {
+      if (this.#tellsCallsApart && reader !== own) return this.#commits.handledOf(reader);
+      const { topic, partition, position, epoch } = reader;
+      return { topic, partition, offset: position, leaderEpoch: epoch };
+    });
   }
   /** The id of the topic to which the position belongs. A topic that is made again has another id. */
   topicIdOf(partition) {
@@ -10897,61 +11386,71 @@ var Consumer = class {
     const { start, position, endOffset } = this.#readers.get(partition);
     return start !== void 0 || endOffset === void 0 ? void 0 : Math.max(0, endOffset - position);
   }
-  /** Polls return no records of these partitions (default: all). A partition that a later rebalance assigns is not paused. */
-  pause(partitions = this.assignment()) {
+  /** For health checks: how long the consumer has reached no broker, or else 0. Meanwhile `assignment` and `lag` tell the last known state. */
+  disconnectedMs() {
+    const { failsSinceMs } = this.#watch;
+    return failsSinceMs === void 0 ? 0 : Math.ceil(performance.now() - failsSinceMs);
+  }
+  /** The application gets no records of these partitions (default: all). A rebalance may end the pause, unless `keepPauses` is set. */
+  pause(partitions) {
     this.#readers.setPaused(partitions, true);
   }
-  resume(partitions = this.assignment()) {
+  /** Ignores partitions that are not assigned. */
+  resume(partitions) {
     this.#readers.setPaused(partitions, false);
   }
   paused() {
     return this.assignment().filter((partition) => this.#readers.get(partition).pausedBy.application);
   }
   /**
-   * Gives each record to `handler`, one at a time, and commits only records whose handler has ended well. At SIGTERM, SIGINT or
-   * `close`, it finishes the record in hand, commits and resolves. If the handler throws, it commits the earlier records and
-   * rejects with that error, unless `retry` or `deadLetter` takes the record. In both cases the consumer is closed.
+   * Gives each record to `handler`, and commits only records whose handler has ended well. At SIGTERM, SIGINT or `close`, it finishes
+   * the records in hand, commits and resolves. If the handler throws, it commits the earlier records and rejects with that error,
+   * unless `retry` or `deadLetter` takes the record. In both cases the consumer is closed.
    */
-  async run(handler, options = {}) {
+  run(handler, options = {}) {
+    return this.#run("run", handler, (records) => handler(records[0]), options);
+  }
+  /**
+   * Like `run`, but the handler gets several records of one partition. `retry` repeats a failed batch whole. Before `deadLetter`
+   * takes a record, the batch's records come one by one.
+   */
+  runBatch(handler, options = {}) {
+    return this.#run("runBatch", handler, handler, options);
+  }
+  async #run(call2, given2, handler, options) {
     this.#needOpen();
-    const { warn, signal: ended } = this.#background;
-    if (typeof handler !== "function")
-      throw new TypeError(`run needs a function, not ${kindOf(handler)}. Write run(async (record) => { \u2026 }).`);
-    const {
-      signal,
-      stopTimeoutMs: timeoutMs,
-      retry,
-      deadLetter
-    } = checkedOptions(
-      {
-        owner: "run",
-        kinds: { ...STOP_KINDS, retry: "object", deadLetter: "text" },
-        foreign: [
-          {
-            names: /^autocommit$/,
-            write: "it among the options of the Consumer",
-            harms: (value) => !value && this.settings.autoCommit
-          }
-        ]
-      },
-      options,
-      warn
-    );
-    if (this.#loop !== void 0 || this.#isPolling) throw new RangeError(ONE_READER);
+    const [background, readers] = [this.#background, this.#readers];
+    const { warn, signal: ended } = background;
+    const settings = runSettingsOf(call2, given2, options, this.settings, warn);
+    const { signal, stopTimeoutMs: timeoutMs, concurrency, retry, deadLetter, onFailure } = settings;
+    if (this.#isBusy()) throw new RangeError(ONE_READER);
     if (this.#member === void 0 && this.assignment().length === 0)
-      throw new RangeError("This consumer has no topics. Call subscribe or assign before run.");
-    const retries = (retry ?? deadLetter) === void 0 ? void 0 : new Retries(this.#background, this.#readers, { retry, deadLetter });
-    const handle = retries?.around(handler, () => this.#closing !== void 0) ?? handler;
+      throw new RangeError(`This consumer has no topics. Call subscribe or assign before ${call2}.`);
+    const isClosing = () => this.#closing !== void 0;
+    const retries = (retry ?? deadLetter ?? onFailure) === void 0 ? void 0 : new Retries(background, readers, { isClosing, isLost: () => this.#ownership.isLost }, settings);
     this.#commits.beStrict();
-    const loop = this.#loop = new HandlerLoop(this.records({ signal }), handle, (record) => {
-      this.#readers.putBack(record);
-      warn(`The handler has failed at ${placeOf(record)}. The consumer stops before that record.`);
+    readers.release();
+    readers.isConcurrent = concurrency > 1;
+    this.#tellsCallsApart = call2 === "runBatch" || concurrency > 1;
+    const loop = this.#loop = new HandlerLoop({
+      background,
+      readers,
+      ownership: this.#ownership,
+      commits: this.#commits,
+      batches: new Batches(readers, this.settings, {
+        ...settings,
+        sizeOfRetry: (reader) => retries?.sizeOfRetry(reader)
+      }),
+      concurrency,
+      handle: (batch) => retries === void 0 ? handler(batch.records) : retries.attempt(batch, handler),
+      check: () => this.#check(),
+      isClosing
     });
     await withStop(
       signal,
       () => void this.close({ timeoutMs }),
       async () => {
-        await Promise.race([loop.ended, aborted(ended)]);
+        await Promise.race([loop.stopped, aborted(ended)]);
         const wasAsked = this.#closing !== void 0 || !ended.aborted;
         await this.close({ timeoutMs }).catch((error) => {
           if (loop.failure === void 0 || loop.failure.error instanceof ClosedError) throw error;
@@ -10985,7 +11484,7 @@ var Consumer = class {
     if (!signal?.aborted || this.#commits.progress.unfinished === 0) this.#readers.release();
     try {
       if (performance.now() >= this.#turnEndsMs) {
-        await (0, import_promises9.setImmediate)();
+        await (0, import_promises10.setImmediate)();
         this.#turnEndsMs = performance.now() + TURN_MS;
       }
       for (; ; ) {
@@ -11081,7 +11580,7 @@ var Consumer = class {
     this.#member.joinAgain();
   }
   /**
-   * Waits for the handler of `run`, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
+   * Waits for the running handlers, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
    * commit fails. The cluster stays open. Inside the handler, it resolves at once, and `run` reports the outcome.
    */
   close({ timeoutMs = STOP_TIMEOUT_MS, commit: commit2 } = {}) {
@@ -11092,7 +11591,7 @@ var Consumer = class {
     if (this.#loop !== void 0) this.#closing.catch(() => {
     });
     this.#background.pollBell.ring();
-    return this.#loop?.isCaller ? Promise.resolve() : this.#closing;
+    return this.#loop?.caller ? Promise.resolve() : this.#closing;
   }
   async #close(timeoutMs) {
     const [background, commits, loop] = [this.#background, this.#commits, this.#loop];
@@ -11103,9 +11602,9 @@ var Consumer = class {
     };
     const timer = setTimeout(giveUp, Math.min(timeoutMs, 2 ** 31 - 1));
     const stopped = aborted(background.signal);
-    if (loop?.inHand !== void 0) void commits.autoCommit();
+    if (loop?.running.length) void commits.autoCommit();
     await Promise.race([loop?.ended, stopped]);
-    const unfinished = loop?.inHand;
+    const [unfinished, ...others] = loop?.running ?? [];
     const checkCommitted = commits.expectCommitted();
     if (unfinished === void 0)
       await Promise.race([this.#member === void 0 ? commits.finish() : this.unsubscribe(), stopped]);
@@ -11118,19 +11617,23 @@ var Consumer = class {
     if (unfinished !== void 0)
       throw new KafkaError(
         failure.error,
-        `The consumer is closed, but the handler of ${placeOf(unfinished)} has not ended${late ? ` within ${timeoutMs} ms` : ""}. The group will read that record again.`
+        `The consumer is closed, but the handler of ${placeOfBatch(unfinished.batch)} has not ended${late ? ` within ${timeoutMs} ms` : ""}${others.length > 0 ? `, nor have ${others.length} more` : ""}. The group will read ${others.length + unfinished.batch.count > 1 ? "those records" : "that record"} again.`
       );
     if (failure !== void 0) checkCommitted(failure);
     if (commits.stuck !== void 0) throw commits.stuck;
   }
-  /** Returns undefined if the poll must wait. */
-  #take(maxRecords) {
-    const readers = this.#readers;
+  /** Runs before records are handed out. */
+  #check() {
     this.#ownership.throwListenerFailure();
     this.#background.throwFailure();
     this.#background.signal.throwIfAborted();
-    readers.throwFailure();
+    this.#readers.throwFailure();
     if (performance.now() >= this.#commits.dueMs) void this.#commits.autoCommit();
+  }
+  /** Returns undefined if the poll must wait. */
+  #take(maxRecords) {
+    const readers = this.#readers;
+    this.#check();
     const records = [];
     readers.hasMoved = false;
     for (let record; records.length < maxRecords && (record = readers.next()) !== void 0; )
@@ -11138,21 +11641,30 @@ var Consumer = class {
     return records.length > 0 || readers.hasMoved ? records : void 0;
   }
   #isBusy() {
-    return this.#isPolling || this.#loop?.inHand !== void 0;
+    return this.#isPolling || this.#loop !== void 0;
   }
   /** Whether more is due than handing out a record. */
   #needsPoll() {
     return this.#isBusy() || this.#ownership.hasChanges || this.#background.hasFailure || performance.now() >= this.#turnEndsMs;
   }
+  /** Since when the application has been at work: since its last poll, or since the oldest running call of its handler began. */
+  #busySinceMs() {
+    if (this.#loop !== void 0) return this.#loop.running[0]?.sinceMs ?? Infinity;
+    return this.#isPolling ? Infinity : this.#polledMs;
+  }
   async #leaveIfIdle() {
     const { groupId, maxPollIntervalMs } = this.settings;
-    if (this.#isPolling || performance.now() - this.#polledMs <= maxPollIntervalMs) return;
-    this.#polledMs = Infinity;
+    const [sinceMs, leftMs] = [this.#busySinceMs(), this.#leftMs];
+    if (sinceMs < leftMs || performance.now() - sinceMs <= maxPollIntervalMs) return;
+    this.#leftMs = performance.now();
     await this.#commits.autoCommit();
-    if (this.#isPolling || this.#polledMs !== Infinity || this.#background.signal.aborted) return;
+    if (this.#busySinceMs() !== sinceMs || this.#background.signal.aborted) {
+      this.#leftMs = leftMs;
+      return;
+    }
     const reason = `the application has not polled for ${maxPollIntervalMs} ms`;
-    const slow = this.#loop?.inHand;
-    const advice = slow ? `The handler still has ${placeOf(slow)}, which will come again. Raise maxPollIntervalMs.` : "Raise max.poll.interval.ms or lower max.poll.records.";
+    const slow = this.#loop?.running[0];
+    const advice = slow ? `The handler still has ${placeOfBatch(slow.batch)}, which will come again. Give its calls a timeout, as in fetch(url, { signal: AbortSignal.timeout(ms) }), or raise maxPollIntervalMs.` : "Raise max.poll.interval.ms or lower max.poll.records.";
     this.#background.warn(`Leaving group ${groupId}, because ${reason}. ${advice}`);
     await this.#member?.leave(reason);
   }
@@ -11174,7 +11686,7 @@ function checkPlace(partition, place) {
 function checkOffset(partition, offset) {
   if (!Number.isSafeInteger(offset) || offset < 0)
     throw new RangeError(
-      `${(0, import_node_util6.inspect)(offset)} is no offset for ${partitionName(partition)}. It must be a whole number from 0 on.`
+      `${(0, import_node_util7.inspect)(offset)} is no offset for ${partitionName(partition)}. It must be a whole number from 0 on.`
     );
 }
 
@@ -11184,7 +11696,7 @@ init_errors();
 
 // client/share/fetcher.ts
 init_node_20();
-var import_promises10 = __toESM(require_promises(), 1);
+var import_promises11 = __toESM(require_promises(), 1);
 init_errors();
 
 // common/share-groups.ts
@@ -12220,7 +12732,7 @@ var ShareFetcher = class {
       const nextMs = this.#plan(performance.now());
       for (const wait of this.#waits) if (wait.isOver() && this.#waits.delete(wait)) wait.end();
       await this.#bell.wait(Math.min(CHECK_MS2, nextMs - performance.now()));
-      await (0, import_promises10.setImmediate)();
+      await (0, import_promises11.setImmediate)();
     }
     for (const { end } of this.#waits) end();
   }
@@ -12417,7 +12929,7 @@ function shareConsumerOptionsOf(properties) {
 // client/share/workers.ts
 init_node_20();
 var import_node_async_hooks2 = __toESM(require_node_async_hooks(), 1);
-var import_node_util7 = __toESM(require_node_util(), 1);
+var import_node_util8 = __toESM(require_node_util(), 1);
 init_errors();
 var Reject = class extends Error {
   name = "Reject";
@@ -12498,7 +13010,7 @@ var Workers = class {
       await this.#context.run(number, this.#handler, record, { signal: stop.signal });
     } catch (error) {
       outcome = error instanceof Reject ? "reject" : "release";
-      problem = error instanceof Reject ? `The handler has rejected ${placeOf(record)}.${error.message && ` ${error.message}`}` : `The handler has failed at ${placeOf(record)}, in delivery ${record.deliveryCount}. The record is released. ${error instanceof Error ? String(error) : (0, import_node_util7.inspect)(error)}`;
+      problem = error instanceof Reject ? `The handler has rejected ${placeOf(record)}.${error.message && ` ${error.message}`}` : `The handler has failed at ${placeOf(record)}, in delivery ${record.deliveryCount}. The record is released. ${error instanceof Error ? String(error) : (0, import_node_util8.inspect)(error)}`;
     }
     lock.onLoss = void 0;
     if (!this.#jobs.delete(number)) return;
@@ -12776,7 +13288,7 @@ function checkCount(name, value) {
 
 // client/transform.ts
 init_node_20();
-var import_promises11 = __toESM(require_promises(), 1);
+var import_promises12 = __toESM(require_promises(), 1);
 init_errors();
 init_properties2();
 var RULES6 = {
@@ -12888,7 +13400,7 @@ var Transformation = class {
         await this.#producer.close({ timeoutMs: 0 });
         this.#producer = new Producer(this.#cluster, this.#producerOptions);
         this.#stepRecords = 1;
-        await (0, import_promises11.setTimeout)(backoffMs(this.#cluster, failures - 1));
+        await (0, import_promises12.setTimeout)(backoffMs(this.#cluster, failures - 1));
       }
     if (this.#handlerFailure !== void 0) throw this.#handlerFailure.error;
   }
@@ -13572,7 +14084,7 @@ var OPERATIONS = { set: 0, delete: 1, append: 2, subtract: 3 };
 async function describeConfigs(cluster, resources, { includeSynonyms = false } = {}) {
   const results = await askOwners(cluster, DescribeConfigs, resources, {
     request: (own) => ({
-      resources: own.map((one) => ({ ...keyOf(one), configurationKeys: null })),
+      resources: own.map((one) => ({ ...keyOf2(one), configurationKeys: null })),
       includeSynonyms
     }),
     answers: ({ results: results2 }) => results2
@@ -13595,7 +14107,7 @@ async function alterConfigs(cluster, resources, { validateOnly = false } = {}) {
   const results = await askOwners(cluster, IncrementalAlterConfigs, resources, {
     request: (own) => ({
       resources: own.map((one) => ({
-        ...keyOf(one),
+        ...keyOf2(one),
         configs: one.changes.map(({ name, operation, value }) => ({
           name,
           configOperation: OPERATIONS[operation],
@@ -13608,7 +14120,7 @@ async function alterConfigs(cluster, resources, { validateOnly = false } = {}) {
   });
   return resources.map(({ type, name }, index) => ({ type, name, error: errorOf(results[index]) }));
 }
-function keyOf({ type, name }) {
+function keyOf2({ type, name }) {
   return { resourceType: RESOURCE_TYPES[type], resourceName: name };
 }
 async function askOwners(cluster, api, resources, call2) {
@@ -13629,7 +14141,7 @@ async function askOwners(cluster, api, resources, call2) {
     })
   );
   const answers = new Map((await Promise.all(asked)).flat().map((answer) => [textOf4(answer), answer]));
-  return resources.map((resource) => answers.get(textOf4(keyOf(resource))));
+  return resources.map((resource) => answers.get(textOf4(keyOf2(resource))));
 }
 
 // client/admin/config-resources.ts
@@ -13734,7 +14246,7 @@ var UpdateFeatures = defineApi({
 });
 
 // client/admin/features.ts
-var KINDS3 = { upgrade: 1, "safe downgrade": 2, "unsafe downgrade": 3 };
+var KINDS4 = { upgrade: 1, "safe downgrade": 2, "unsafe downgrade": 3 };
 async function describeFeatures(cluster, options = {}) {
   const { supportedFeatures, finalizedFeatures, finalizedFeaturesEpoch } = await describeVersions(
     cluster,
@@ -13756,7 +14268,7 @@ function updateFeatures(cluster, levels, kind, { validateOnly = false, ...option
     feature,
     maxVersionLevel,
     allowDowngrade: kind !== "upgrade",
-    upgradeType: KINDS3[kind]
+    upgradeType: KINDS4[kind]
   }));
   const request = { featureUpdates, validateOnly, timeoutMs: cluster.settings.requestTimeoutMs };
   const minVersion = Number(validateOnly);

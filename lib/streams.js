@@ -9576,16 +9576,15 @@ var import_node_util7 = __toESM(require_node_util(), 1);
 
 // client/dead-letter.ts
 init_node_20();
-function deadLetterOf(topic, exception, message, { place, content }) {
+var FACT_PREFIX = "__streams.errors.";
+function deadLetterOf(topic, exception, message, { place, content }, more = {}) {
   const facts = {
     exception,
     message,
-    ...place && { topic: place.topic, partition: place.partition, offset: place.offset }
+    ...place && { topic: place.topic, partition: place.partition, offset: place.offset },
+    ...more
   };
-  const added = Object.entries(facts).map(([name, fact]) => ({
-    key: `__streams.errors.${name}`,
-    value: String(fact)
-  }));
+  const added = Object.entries(facts).filter(([, fact]) => fact !== void 0).map(([name, fact]) => ({ key: FACT_PREFIX + name, value: String(fact) }));
   const { key = null, value = null, headers = [] } = content ?? {};
   return { topic, key, value, headers: [...headers, ...added] };
 }

@@ -10,7 +10,7 @@ import manifest from '../package.json' with { type: 'json' }
 import { releaseLock } from '../provision/release/release.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '..')
-const LIBRARY_PAGES = ['docs/client.md', 'docs/schemas.md', 'docs/streams.md']
+const LIBRARY_PAGES = ['docs/client.md', 'docs/migrate-from-kafkajs.md', 'docs/schemas.md', 'docs/streams.md']
 
 /**
  * The whole package has the sources, which provisioning sends to hosts. dist/ has them again, in forms that start faster.

@@ -10,6 +10,8 @@ import { ClosedError } from '../errors.ts'
 import { warnByDefault } from '../option-check.ts'
 import type { ConsumerSettings } from './options.ts'
 
+/** While records are at hand, the consumer lets the event loop turn this often, for heartbeats and the next fetch. */
+export const TURN_MS = 5
 const MAX_TIMER_MS = 2 ** 31 - 1
 const MAX_BACKOFF_MS = 1000
 

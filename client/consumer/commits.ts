@@ -18,7 +18,9 @@ const MAX_NAMED_PARTITIONS = 5
 /** So many consumers in a row may end with the same records in hand. The last one fails, unless its program commits them. */
 const MAX_TRIES = 3
 const ADVICE =
-  "If the records are handled, call commit() before close() or unsubscribe(). If they may not be, call close({ commit: 'handled' })."
+  "Leaving this to a plain close() is deprecated. If the records may not be handled, call close({ commit: 'handled' }). If they are, call commit() before close() or unsubscribe()."
+const ADVICE_IF_STUCK =
+  'If the job handles every record that it gets, add "await consumer.commit()" after that work. If it wants fewer, also pass maxRecords to poll(). If a record always fails, use run() or runBatch() with deadLetter.'
 
 export class Commits {
   isAutomatic: boolean
@@ -75,7 +77,7 @@ export class Commits {
     try {
       await this.commit(
         this.#positioned().map((reader) => ({
-          ...this.#handledOf(reader),
+          ...this.handledOf(reader),
           metadata: notes?.get(reader) ?? '',
         })),
       )
@@ -118,7 +120,7 @@ export class Commits {
 
   /** Notes the records that are handled now. The returned function throws if they are still not committed. */
   expectCommitted(): (reason: KafkaError) => void {
-    const due = this.#positioned().map((reader) => ({ ...this.#handledOf(reader), reader }))
+    const due = this.#positioned().map((reader) => ({ ...this.handledOf(reader), reader }))
     return ({ error, text }) => {
       const missed = due.flatMap(({ reader, ...handled }) => {
         const offset = reader.committedOffset ?? reader.beganAt ?? Infinity
@@ -135,34 +137,34 @@ export class Commits {
   /** Returns the notes to commit. */
   #leaveToExit(inHand: readonly PartitionReader[]): Map<PartitionReader, string> {
     const { cluster, settings, warn } = this.#background
-    const handled = inHand.map((reader) => this.#handledOf(reader))
+    const handled = inHand.map((reader) => this.handledOf(reader))
     const { progress } = this
     const advice = progress.isOneByOne ? `${ADVICE} ${LOOP_MAY_READ_AHEAD}` : ADVICE
     const tell = (fate: string): void =>
       warn(
         `The last records that the application got are not committed yet: ${listed(handled)}. ${fate} ${advice}`,
       )
-    if (progress.interruption !== undefined) {
-      tell(`The group will read them again, because ${progress.interruption}.`)
-      return new Map()
-    }
+    const { interruption } = progress
+    if (interruption !== undefined) tell(`The group will read them again, because ${interruption}.`)
+    if (progress.isExcused) return new Map()
     const found = inHand.map((reader) => this.#noteAt(reader))
     const tries = found.map((note) => triesIn(note) + 1)
     const count = Math.min(...tries)
     const stuck =
       count < MAX_TRIES
         ? undefined
-        : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${listed(handled)}. ${ADVICE}`
+        : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${listed(handled)}. ${ADVICE_IF_STUCK}`
     // Earlier programs may have failed, so this one gets its chance. But a program that repeats the job may never end.
     if (stuck !== undefined && found.some(isOwn)) {
       this.stuck = new Error(stuck)
       return new Map(inHand.map((reader) => [reader, '']))
     }
-    tell(
-      progress.unfinished > 0
-        ? 'The program has not finished them: it has left a loop early, a callback has not succeeded, or a record is unread. If it ends like this, the group will read them again.'
-        : 'The program has read them, so they are committed if it ends by itself with exit code 0, even after an error that it has caught. They come again after a signal, an abort or process.exit(), or if the group has other members.',
-    )
+    if (interruption === undefined)
+      tell(
+        progress.unfinished > 0
+          ? 'The program has not finished them: it has left a loop early, a callback has not succeeded, or a record is unread. If it ends like this, the group will read them again.'
+          : 'The program has read them, so they are committed if it ends by itself with exit code 0, even after an error that it has caught. They come again after a signal, an abort or process.exit(), or if the group has other members.',
+      )
     const notes = tries.map(noteOf)
     const positions = inHand.map(({ topic, partition, position, epoch }, index) => ({
       topic,
@@ -189,7 +191,7 @@ export class Commits {
   /** The metadata that an earlier consumer has committed, unless this one has handled records since. */
   #noteAt(reader: PartitionReader): string {
     const found = this.#offsets.found.get(partitionName(reader))
-    return found?.offset === this.#handledOf(reader).offset ? found.metadata : ''
+    return found?.offset === this.handledOf(reader).offset ? found.metadata : ''
   }
 
   #schedule(afterMs: number): void {
@@ -200,7 +202,8 @@ export class Commits {
     return this.#readers.all().filter(({ start }) => start === undefined)
   }
 
-  #handledOf(reader: PartitionReader): PartitionOffset {
+  /** The position after the handled records. */
+  handledOf(reader: PartitionReader): PartitionOffset {
     const { topic, partition, inHand } = reader
     return this.#readers.hasInHand(reader)
       ? { topic, partition, offset: inHand.offset, leaderEpoch: inHand.epoch }

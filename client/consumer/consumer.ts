@@ -13,14 +13,16 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { inspect, types } from 'node:util'
 
 import { KafkaError } from '../../common/protocol/errors.ts'
+import type { RecordHeader } from '../../common/protocol/record-codec.ts'
 import { aborted } from '../../common/runtime/aborted.ts'
 import { partitionName } from '../admin/leaders.ts'
 import { checkCluster, type Cluster, type RetryOptions, type TopicPartition } from '../cluster.ts'
 import { ClosedError } from '../errors.ts'
 import { checkedOptions, kindOf, type OptionRules } from '../option-check.ts'
 import { REBALANCE } from '../passing-errors.ts'
-import { STOP_KINDS, STOP_TIMEOUT_MS, type StopOptions, withStop } from '../stop-signal.ts'
-import { Background } from './background.ts'
+import { STOP_TIMEOUT_MS, type StopOptions, withStop } from '../stop-signal.ts'
+import { Background, TURN_MS } from './background.ts'
+import { Batches } from './batches.ts'
 import { Commits } from './commits.ts'
 import { Fetcher } from './fetcher.ts'
 import { ClassicMember } from './group/classic-member.ts'
@@ -28,30 +30,41 @@ import { ConsumerMember } from './group/consumer-member.ts'
 import { type GroupMetadata, isOneOf, type Member, outsider } from './group/member.ts'
 import { GroupOffsets, type PartitionOffset } from './group/offsets.ts'
 import { Ownership, type RebalanceListeners, without } from './group/ownership.ts'
-import { HandlerLoop, type RecordHandler } from './handler-loop.ts'
+import { HandlerLoop } from './handler-loop.ts'
 import { type ConsumerOptions, type ConsumerSettings, settingsOf } from './options.ts'
-import { type ConsumedRecord, type Place, placeOf } from './partition-reader.ts'
+import type { ConsumedRecord, Place } from './partition-reader.ts'
 import { observe, Progress } from './progress.ts'
 import { isCalledByStream, STREAM_READS_AHEAD } from './read-ahead.ts'
-import { Readers } from './readers.ts'
-import { type FailureOptions, Retries } from './retries.ts'
+import { placeOfBatch, Readers } from './readers.ts'
+import { type HandlerFailure, type HandlerRetryOptions, Retries } from './retries.ts'
+import {
+  type BatchHandler,
+  type RecordHandler,
+  type RunBatchOptions,
+  type RunOptions,
+  runSettingsOf,
+} from './run-options.ts'
 import { watchSignals } from './signal-watch.ts'
 import { StartOffsets } from './start-offsets.ts'
 import { type TopicPattern, TopicWatch } from './topic-watch.ts'
 
 export { consumerOptionsOf } from './options.ts'
 export type {
+  BatchHandler,
   ConsumedRecord,
   ConsumerOptions,
   GroupMetadata,
+  HandlerFailure,
+  HandlerRetryOptions,
   PartitionOffset,
   Place,
   RebalanceListeners,
   RecordHandler,
+  RecordHeader,
+  RunBatchOptions,
+  RunOptions,
   StopOptions,
 }
-
-export interface RunOptions extends StopOptions, FailureOptions {}
 
 export interface PollOptions {
   /** Default: no limit. */
@@ -68,13 +81,11 @@ export interface CloseOptions {
   /**
    * true: the records of the last poll are handled, so the auto commit covers them too. 'handled': the group reads them again. false:
    * commit nothing more. By default, they are committed at exit if the program has gone through all of them, and ends by itself with
-   * exit code 0, without a signal or an abort.
+   * exit code 0, without a signal or an abort. Relying on that default is deprecated.
    */
   readonly commit?: boolean | 'handled' | undefined
 }
 
-/** While records are at hand, the consumer lets the event loop turn this often, for heartbeats and the next fetch. */
-const TURN_MS = 5
 const ONE_READER = 'Another poll of this consumer is under way, or a call of run. Wait for it first.'
 const CLUSTER_CLOSED = new KafkaError('NETWORK_EXCEPTION', 'Its Cluster was closed first.')
 const LISTENER_RULES: OptionRules<RebalanceListeners> = {
@@ -96,6 +107,10 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
   #idleCheck: NodeJS.Timeout | undefined
   #isPolling = false
   #polledMs = Infinity
+  /** When the member last left its group because the application was too slow. */
+  #leftMs = -Infinity
+  /** Whether `positions` must find out which call of the handler asks. */
+  #tellsCallsApart = false
   #turnEndsMs = 0
   #closing: Promise<void> | undefined
 
@@ -213,17 +228,20 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     return cluster.retry(`Finding the position of ${partitionName(partition)}`, attempt, options)
   }
 
-  /** The positions that are known now. `commit` takes them, and so does the producer's `sendOffsets`. */
+  /**
+   * The positions that are known now. `commit` takes them, and so does the producer's `sendOffsets`. With `runBatch` or `concurrency`,
+   * they pass only finished records, and those of the handler's call that asks.
+   */
   positions(): PartitionOffset[] {
+    const own = this.#loop?.caller?.batch.reader
     return this.#readers
       .all()
       .filter(({ start }) => start === undefined)
-      .map(({ topic, partition, position, epoch }) => ({
-        topic,
-        partition,
-        offset: position,
-        leaderEpoch: epoch,
-      }))
+      .map((reader) => {
+        if (this.#tellsCallsApart && reader !== own) return this.#commits.handledOf(reader)
+        const { topic, partition, position, epoch } = reader
+        return { topic, partition, offset: position, leaderEpoch: epoch }
+      })
   }
 
   /** The id of the topic to which the position belongs. A topic that is made again has another id. */
@@ -237,12 +255,19 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     return start !== undefined || endOffset === undefined ? undefined : Math.max(0, endOffset - position)
   }
 
-  /** Polls return no records of these partitions (default: all). A partition that a later rebalance assigns is not paused. */
-  pause(partitions: readonly TopicPartition[] = this.assignment()): void {
+  /** For health checks: how long the consumer has reached no broker, or else 0. Meanwhile `assignment` and `lag` tell the last known state. */
+  disconnectedMs(): number {
+    const { failsSinceMs } = this.#watch
+    return failsSinceMs === undefined ? 0 : Math.ceil(performance.now() - failsSinceMs)
+  }
+
+  /** The application gets no records of these partitions (default: all). A rebalance may end the pause, unless `keepPauses` is set. */
+  pause(partitions?: readonly TopicPartition[]): void {
     this.#readers.setPaused(partitions, true)
   }
 
-  resume(partitions: readonly TopicPartition[] = this.assignment()): void {
+  /** Ignores partitions that are not assigned. */
+  resume(partitions?: readonly TopicPartition[]): void {
     this.#readers.setPaused(partitions, false)
   }
 
@@ -251,53 +276,65 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
   }
 
   /**
-   * Gives each record to `handler`, one at a time, and commits only records whose handler has ended well. At SIGTERM, SIGINT or
-   * `close`, it finishes the record in hand, commits and resolves. If the handler throws, it commits the earlier records and
-   * rejects with that error, unless `retry` or `deadLetter` takes the record. In both cases the consumer is closed.
+   * Gives each record to `handler`, and commits only records whose handler has ended well. At SIGTERM, SIGINT or `close`, it finishes
+   * the records in hand, commits and resolves. If the handler throws, it commits the earlier records and rejects with that error,
+   * unless `retry` or `deadLetter` takes the record. In both cases the consumer is closed.
    */
-  async run(handler: RecordHandler, options: RunOptions = {}): Promise<void> {
+  run(handler: RecordHandler, options: RunOptions = {}): Promise<void> {
+    return this.#run('run', handler, (records) => handler(records[0]!), options)
+  }
+
+  /**
+   * Like `run`, but the handler gets several records of one partition. `retry` repeats a failed batch whole. Before `deadLetter`
+   * takes a record, the batch's records come one by one.
+   */
+  runBatch(handler: BatchHandler, options: RunBatchOptions = {}): Promise<void> {
+    return this.#run('runBatch', handler, handler, options)
+  }
+
+  async #run(
+    call: 'run' | 'runBatch',
+    given: unknown,
+    handler: BatchHandler,
+    options: RunBatchOptions,
+  ): Promise<void> {
     this.#needOpen()
-    const { warn, signal: ended } = this.#background
-    if (typeof handler !== 'function')
-      throw new TypeError(`run needs a function, not ${kindOf(handler)}. Write run(async (record) => { … }).`)
-    const {
-      signal,
-      stopTimeoutMs: timeoutMs,
-      retry,
-      deadLetter,
-    } = checkedOptions<RunOptions>(
-      {
-        owner: 'run',
-        kinds: { ...STOP_KINDS, retry: 'object', deadLetter: 'text' },
-        foreign: [
-          {
-            names: /^autocommit$/,
-            write: 'it among the options of the Consumer',
-            harms: (value) => !value && this.settings.autoCommit,
-          },
-        ],
-      },
-      options,
-      warn,
-    )
-    if (this.#loop !== undefined || this.#isPolling) throw new RangeError(ONE_READER)
+    const [background, readers] = [this.#background, this.#readers]
+    const { warn, signal: ended } = background
+    const settings = runSettingsOf(call, given, options, this.settings, warn)
+    const { signal, stopTimeoutMs: timeoutMs, concurrency, retry, deadLetter, onFailure } = settings
+    if (this.#isBusy()) throw new RangeError(ONE_READER)
     if (this.#member === undefined && this.assignment().length === 0)
-      throw new RangeError('This consumer has no topics. Call subscribe or assign before run.')
+      throw new RangeError(`This consumer has no topics. Call subscribe or assign before ${call}.`)
+    const isClosing = (): boolean => this.#closing !== undefined
     const retries =
-      (retry ?? deadLetter) === undefined
+      (retry ?? deadLetter ?? onFailure) === undefined
         ? undefined
-        : new Retries(this.#background, this.#readers, { retry, deadLetter })
-    const handle = retries?.around(handler, () => this.#closing !== undefined) ?? handler
+        : new Retries(background, readers, { isClosing, isLost: () => this.#ownership.isLost }, settings)
     this.#commits.beStrict()
-    const loop = (this.#loop = new HandlerLoop(this.records({ signal }), handle, (record) => {
-      this.#readers.putBack(record)
-      warn(`The handler has failed at ${placeOf(record)}. The consumer stops before that record.`)
+    readers.release()
+    readers.isConcurrent = concurrency > 1
+    // The only call of a plain `run` may commit its record from anywhere, also from a callback that has lost the async context.
+    this.#tellsCallsApart = call === 'runBatch' || concurrency > 1
+    const loop = (this.#loop = new HandlerLoop({
+      background,
+      readers,
+      ownership: this.#ownership,
+      commits: this.#commits,
+      batches: new Batches(readers, this.settings, {
+        ...settings,
+        sizeOfRetry: (reader) => retries?.sizeOfRetry(reader),
+      }),
+      concurrency,
+      handle: (batch) => (retries === undefined ? handler(batch.records) : retries.attempt(batch, handler)),
+      check: () => this.#check(),
+      isClosing,
     }))
     await withStop(
       signal,
       () => void this.close({ timeoutMs }),
       async () => {
-        await Promise.race([loop.ended, aborted(ended)])
+        await Promise.race([loop.stopped, aborted(ended)])
         const wasAsked = this.#closing !== undefined || !ended.aborted
         await this.close({ timeoutMs }).catch((error: Error) => {
           if (loop.failure === undefined || loop.failure.error instanceof ClosedError) throw error
@@ -445,7 +482,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
   }
 
   /**
-   * Waits for the handler of `run`, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
+   * Waits for the running handlers, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
    * commit fails. The cluster stays open. Inside the handler, it resolves at once, and `run` reports the outcome.
    */
   close({ timeoutMs = STOP_TIMEOUT_MS, commit }: CloseOptions = {}): Promise<void> {
@@ -456,7 +493,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     this.#closing ??= Promise.resolve().then(() => this.#close(timeoutMs))
     if (this.#loop !== undefined) this.#closing.catch(() => {})
     this.#background.pollBell.ring()
-    return this.#loop?.isCaller ? Promise.resolve() : this.#closing
+    return this.#loop?.caller ? Promise.resolve() : this.#closing
   }
 
   async #close(timeoutMs: number): Promise<void> {
@@ -469,9 +506,9 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     const timer = setTimeout(giveUp, Math.min(timeoutMs, 2 ** 31 - 1))
     const stopped = aborted(background.signal)
     // The handler may use up the time, so the records before its record are committed first.
-    if (loop?.inHand !== undefined) void commits.autoCommit()
+    if (loop?.running.length) void commits.autoCommit()
     await Promise.race([loop?.ended, stopped])
-    const unfinished = loop?.inHand
+    const [unfinished, ...others] = loop?.running ?? []
     const checkCommitted = commits.expectCommitted()
     if (unfinished === undefined)
       await Promise.race([this.#member === undefined ? commits.finish() : this.unsubscribe(), stopped])
@@ -484,20 +521,25 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     if (unfinished !== undefined)
       throw new KafkaError(
         failure!.error,
-        `The consumer is closed, but the handler of ${placeOf(unfinished)} has not ended${late ? ` within ${timeoutMs} ms` : ''}. The group will read that record again.`,
+        `The consumer is closed, but the handler of ${placeOfBatch(unfinished.batch)} has not ended${late ? ` within ${timeoutMs} ms` : ''}${others.length > 0 ? `, nor have ${others.length} more` : ''}. The group will read ${others.length + unfinished.batch.count > 1 ? 'those records' : 'that record'} again.`,
       )
     if (failure !== undefined) checkCommitted(failure)
     if (commits.stuck !== undefined) throw commits.stuck
   }
 
-  /** Returns undefined if the poll must wait. */
-  #take(maxRecords: number): ConsumedRecord[] | undefined {
-    const readers = this.#readers
+  /** Runs before records are handed out. */
+  #check(): void {
     this.#ownership.throwListenerFailure()
     this.#background.throwFailure()
     this.#background.signal.throwIfAborted()
-    readers.throwFailure()
+    this.#readers.throwFailure()
     if (performance.now() >= this.#commits.dueMs) void this.#commits.autoCommit()
+  }
+
+  /** Returns undefined if the poll must wait. */
+  #take(maxRecords: number): ConsumedRecord[] | undefined {
+    const readers = this.#readers
+    this.#check()
     const records: ConsumedRecord[] = []
     readers.hasMoved = false
     for (let record; records.length < maxRecords && (record = readers.next()) !== undefined;)
@@ -506,7 +548,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
   }
 
   #isBusy(): boolean {
-    return this.#isPolling || this.#loop?.inHand !== undefined
+    return this.#isPolling || this.#loop !== undefined
   }
 
   /** Whether more is due than handing out a record. */
@@ -519,16 +561,26 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     )
   }
 
+  /** Since when the application has been at work: since its last poll, or since the oldest running call of its handler began. */
+  #busySinceMs(): number {
+    if (this.#loop !== undefined) return this.#loop.running[0]?.sinceMs ?? Infinity
+    return this.#isPolling ? Infinity : this.#polledMs
+  }
+
   async #leaveIfIdle(): Promise<void> {
     const { groupId, maxPollIntervalMs } = this.settings
-    if (this.#isPolling || performance.now() - this.#polledMs <= maxPollIntervalMs) return
-    this.#polledMs = Infinity
+    const [sinceMs, leftMs] = [this.#busySinceMs(), this.#leftMs]
+    if (sinceMs < leftMs || performance.now() - sinceMs <= maxPollIntervalMs) return
+    this.#leftMs = performance.now()
     await this.#commits.autoCommit()
-    if (this.#isPolling || this.#polledMs !== Infinity || this.#background.signal.aborted) return
+    if (this.#busySinceMs() !== sinceMs || this.#background.signal.aborted) {
+      this.#leftMs = leftMs
+      return
+    }
     const reason = `the application has not polled for ${maxPollIntervalMs} ms`
-    const slow = this.#loop?.inHand
+    const slow = this.#loop?.running[0]
     const advice = slow
-      ? `The handler still has ${placeOf(slow)}, which will come again. Raise maxPollIntervalMs.`
+      ? `The handler still has ${placeOfBatch(slow.batch)}, which will come again. Give its calls a timeout, as in fetch(url, { signal: AbortSignal.timeout(ms) }), or raise maxPollIntervalMs.`
       : 'Raise max.poll.interval.ms or lower max.poll.records.'
     this.#background.warn(`Leaving group ${groupId}, because ${reason}. ${advice}`)
     await this.#member?.leave(reason)

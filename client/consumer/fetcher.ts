@@ -3,6 +3,9 @@
  * A request has all of the leader's partitions. Otherwise a busy partition would wait while the broker holds a request
  * for idle ones.
  *
+ * With concurrent handlers, a slow partition must not keep the others from their records. So while it holds the two responses, a
+ * request has only the partitions without records.
+ *
  * A request names the leader epoch of the last fetched batch, so the leader says if its log has diverged (KIP-595).
  * After an error, a partition waits for the next refresh of the metadata. The refreshes back off.
  */
@@ -31,6 +34,8 @@ interface Source {
   readonly session: FetchSession
   isBusy: boolean
   requests: number
+  /** When the last request for all partitions has ended. */
+  fullAtMs: number
 }
 
 /** If a response is this late, the consumer asks whether the partitions have other leaders. */
@@ -85,12 +90,20 @@ export class Fetcher {
     // Paused partitions may keep a third of the bound. Each leader may have two responses in the rest.
     const third = settings.maxBufferedBytes / 3
     const paused = readers.filter(({ isPaused }) => isPaused)
-    if (deliveriesOf(paused).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > third)
+    if (bytesOf(deliveriesOf(paused)) > third)
       for (const reader of paused) if (reader.chunks.length > 0) reader.rewind()
     const maxBytes = Math.min(settings.fetchMaxBytes, Math.ceil(third / byLeader.size))
     for (const [leader, own] of byLeader) {
       const source = this.#sourceOf(leader)
-      if (!source.isBusy && deliveriesOf(own).length < 2) void this.#fetch(leader, source, own, maxBytes)
+      if (source.isBusy) continue
+      const deliveries = deliveriesOf(own)
+      if (deliveries.length < 2) void this.#fetch(leader, source, own, maxBytes)
+      else if (this.#readers.isConcurrent && bytesOf(deliveries) <= maxBytes) {
+        const empty = own.filter(({ chunks }) => chunks.length === 0)
+        // The broker holds the request only as long as the others have taken so far. So it hardly delays them if they are quick.
+        const waitMs = Math.min(Math.ceil(performance.now() - source.fullAtMs), settings.fetchMaxWaitMs)
+        if (empty.length > 0) void this.#fetch(leader, source, empty, maxBytes, waitMs)
+      }
     }
   }
 
@@ -99,7 +112,7 @@ export class Fetcher {
     if (this.#readers.hasFailed(reader)) return undefined
     const { cluster } = this.#background
     this.#checkTopicId(reader, cluster.topic(reader.topic)?.topicId ?? ZERO_UUID)
-    if (reader.waitsFor === 'reading' && reader.chunks.length === 0) reader.waitsFor = undefined
+    if (reader.waitsFor === 'reading' && !reader.hasUnread) reader.waitsFor = undefined
     const leader = cluster.leaderOf(reader)
     if (leader === undefined || this.#isMetadataStale(reader)) reader.waitsFor ??= 'metadata'
     if (reader.waitsFor === 'metadata') this.#watch.refreshSoon()
@@ -135,12 +148,23 @@ export class Fetcher {
   }
 
   #sourceOf({ nodeId }: Broker): Source {
-    const source = this.#sources.get(nodeId) ?? { session: new FetchSession(), isBusy: false, requests: 0 }
+    const source = this.#sources.get(nodeId) ?? {
+      session: new FetchSession(),
+      isBusy: false,
+      requests: 0,
+      fullAtMs: 0,
+    }
     this.#sources.set(nodeId, source)
     return source
   }
 
-  async #fetch(leader: Broker, source: Source, readers: PartitionReader[], maxBytes: number): Promise<void> {
+  async #fetch(
+    leader: Broker,
+    source: Source,
+    readers: PartitionReader[],
+    maxBytes: number,
+    shortWaitMs?: number,
+  ): Promise<void> {
     const { settings } = this.#background
     // A broker without a session fills its response in this order, so each partition must be the first at times.
     const first = source.requests++ % readers.length
@@ -155,7 +179,7 @@ export class Fetcher {
       const response = await this.#background.connection(leader, 'fetch').request(
         Fetch,
         {
-          maxWaitMs: settings.fetchMaxWaitMs,
+          maxWaitMs: shortWaitMs ?? settings.fetchMaxWaitMs,
           minBytes: Math.min(settings.fetchMinBytes, maxBytes),
           maxBytes,
           isolationLevel: settings.readCommitted ? 1 : 0,
@@ -175,6 +199,7 @@ export class Fetcher {
     } finally {
       clearInterval(overdue)
       source.isBusy = false
+      if (shortWaitMs === undefined) source.fullAtMs = performance.now()
       this.planSoon()
     }
   }
@@ -236,13 +261,13 @@ export class Fetcher {
   /** The application gets the records before the damage first. Only the broker knows where the damage ends. */
   #damaged(reader: PartitionReader): void {
     const problem = `The batch at offset ${reader.fetchOffset} of ${reader.name} cannot be read: the broker reports it as damaged. To skip it, seek past the offsets that the broker's log names.`
-    if (reader.chunks.length > 0) reader.waitsFor = 'reading'
+    if (reader.hasUnread) reader.waitsFor = 'reading'
     else this.#readers.fail(reader, new KafkaError('CORRUPT_MESSAGE', problem))
   }
 
   /** Retention may have removed records that are fetched already. The application gets them first. */
   #outOfRange(reader: PartitionReader): void {
-    if (reader.chunks.length > 0) reader.waitsFor = 'reading'
+    if (reader.hasUnread) reader.waitsFor = 'reading'
     else
       this.#goOn(
         reader,
@@ -254,7 +279,7 @@ export class Fetcher {
 
   /** The leader's log ends `epoch` at `endOffset`. What the consumer has fetched beyond that is lost. */
   #diverged(reader: PartitionReader, { epoch, endOffset }: Answer['divergingEpoch']): void {
-    if (reader.chunks.length > 0) return reader.rewind()
+    if (reader.hasUnread) return reader.rewind()
     const offset = Math.min(endOffset, reader.position)
     const problem = `The log of ${reader.name} was truncated to offset ${offset}, after this consumer had read up to ${reader.position}.`
     this.#goOn(reader, 'truncated', problem, offset, epoch)
@@ -272,6 +297,10 @@ export class Fetcher {
     this.#background.warn(`${problem} Going on ${to === 'reset' ? 'as auto.offset.reset says' : `at ${to}`}.`)
     reader.moveTo(to, epoch)
   }
+}
+
+function bytesOf(deliveries: readonly Delivery[]): number {
+  return deliveries.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
 }
 
 function deliveriesOf(readers: readonly PartitionReader[]): Delivery[] {

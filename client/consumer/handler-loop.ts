@@ -1,53 +1,149 @@
-/** The loop of `Consumer.run`: it gives one record after another to the application's handler. */
+/**
+ * The loop of `run` and `runBatch`. A partition has at most one call of the handler at a time, and that call's records are in hand until
+ * it has ended well. No call starts while a rebalance is due, and the rebalance waits for all running calls.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 
-import type { ConsumedRecord } from './partition-reader.ts'
+import { type Background, TURN_MS } from './background.ts'
+import type { Batches } from './batches.ts'
+import type { Commits } from './commits.ts'
+import type { Ownership } from './group/ownership.ts'
+import type { PartitionReader } from './partition-reader.ts'
+import { placeOfBatch, type Batch, type Readers } from './readers.ts'
 
-/** The record counts as handled when the function has returned, or its promise has resolved. */
-export type RecordHandler = (record: ConsumedRecord) => unknown
+export interface LoopParts {
+  readonly background: Background
+  readonly readers: Readers
+  readonly ownership: Ownership
+  readonly commits: Commits
+  readonly batches: Batches
+  readonly concurrency: number
+  readonly handle: (batch: Batch) => unknown
+  /** Throws what a poll would throw, and starts an auto commit that is due. */
+  readonly check: () => void
+  readonly isClosing: () => boolean
+}
+
+export interface Call {
+  readonly id: number
+  readonly batch: Batch
+  readonly sinceMs: number
+}
 
 export class HandlerLoop {
-  /** The record that the handler has now. */
-  inHand: ConsumedRecord | undefined
-  /** The error of the handler or of a poll. */
+  /** The first error of the handler, or of the consumer. */
   failure: { readonly error: unknown } | undefined
-  /** Never rejects. */
+  /** Resolves when no further call will start. */
+  readonly stopped: Promise<void>
+  /** Resolves when all calls have ended too. */
   readonly ended: Promise<void>
-  /** Has the number of the handler's call. A record there would keep its whole response alive in each timer and socket. */
+  readonly #parts: LoopParts
+  /** By the name of the partition, the oldest first. */
+  readonly #running = new Map<string, Call>()
+  /** Has the id of the call. A record there would keep its whole response alive in each timer and socket. */
   readonly #context = new AsyncLocalStorage<number>()
   #calls = 0
+  #turnEndsMs = 0
 
-  /** `putBack` gets the record whose handler has thrown. */
-  constructor(
-    records: AsyncIterable<ConsumedRecord>,
-    handler: RecordHandler,
-    putBack: (record: ConsumedRecord) => void,
-  ) {
-    this.ended = this.#run(records, handler, putBack)
+  constructor(parts: LoopParts) {
+    this.#parts = parts
+    this.stopped = this.#run().catch((error: unknown) => void (this.failure ??= { error }))
+    this.ended = this.stopped.then(() => this.#drain())
   }
 
-  /** Whether the running code belongs to the handler, which must not wait for its own end. */
-  get isCaller(): boolean {
-    return this.inHand !== undefined && this.#context.getStore() === this.#calls
+  /** The oldest first. */
+  get running(): Call[] {
+    return [...this.#running.values()]
   }
 
-  async #run(
-    records: AsyncIterable<ConsumedRecord>,
-    handler: RecordHandler,
-    putBack: (record: ConsumedRecord) => void,
-  ): Promise<void> {
-    try {
-      for await (const record of records) {
-        this.inHand = record
-        const result = this.#context.run((this.#calls += 1), handler, record)
-        if (result !== undefined) await (result as Promise<unknown>)
-        this.inHand = undefined
+  /** The call to which the running code belongs. */
+  get caller(): Call | undefined {
+    const id = this.#context.getStore()
+    return this.running.find((call) => call.id === id)
+  }
+
+  get #isOver(): boolean {
+    return this.failure !== undefined || this.#parts.isClosing()
+  }
+
+  get #mayStart(): boolean {
+    return this.#running.size < this.#parts.concurrency && !this.#isOver && !this.#parts.ownership.hasChanges
+  }
+
+  async #run(): Promise<void> {
+    const { background, ownership, commits, check } = this.#parts
+    for (;;) {
+      await nextTurn()
+      while (!this.#isOver && this.#running.size === 0 && ownership.hasChanges) await ownership.runChanges()
+      if (this.#isOver) return
+      let waitMs = Infinity
+      if (this.#mayStart) {
+        check()
+        this.#turnEndsMs = performance.now() + TURN_MS
+        this.#startCalls()
+        waitMs = Math.max(TURN_MS, commits.dueMs - performance.now())
       }
-    } catch (error) {
-      this.failure = { error }
-      if (this.inHand !== undefined) putBack(this.inHand)
-      this.inHand = undefined
+      await background.pollBell.wait(waitMs)
     }
+  }
+
+  async #drain(): Promise<void> {
+    this.#parts.batches.close()
+    while (this.#running.size > 0) await this.#parts.background.pollBell.wait()
     this.#context.disable()
+  }
+
+  #startCalls(): void {
+    const { background, readers } = this.#parts
+    while (this.#mayStart) {
+      const nowMs = performance.now()
+      if (nowMs >= this.#turnEndsMs || background.hasFailure) return background.pollBell.ring()
+      const reader = readers.nextInTurn()
+      if (reader === undefined) return
+      if (!this.#running.has(reader.name)) this.#start(reader, nowMs)
+    }
+  }
+
+  #start(reader: PartitionReader, sinceMs: number): void {
+    const batch = this.#parts.batches.take(reader)
+    if (batch === undefined) return
+    const id = (this.#calls += 1)
+    this.#running.set(reader.name, { id, batch, sinceMs })
+    try {
+      const result = this.#context.run(id, this.#parts.handle, batch)
+      if (result === undefined) return this.#end(batch)
+      Promise.resolve(result).then(
+        () => this.#goOn(batch),
+        (error: unknown) => this.#fail(batch, error),
+      )
+    } catch (error) {
+      this.#fail(batch, error)
+    }
+  }
+
+  /** Starts the next call without a turn of `#run`, which would cost more than a quick handler. */
+  #goOn(batch: Batch): void {
+    this.#end(batch)
+    this.#startCalls()
+    if (this.#running.size < this.#parts.concurrency) this.#parts.background.pollBell.ring()
+  }
+
+  #fail(batch: Batch, error: unknown): void {
+    const { background, readers } = this.#parts
+    this.failure ??= { error }
+    readers.putBack(batch)
+    this.#end(batch)
+    background.pollBell.ring()
+    background.warn(
+      `The handler has failed at ${placeOfBatch(batch)}. The consumer stops before that ${batch.count === 1 ? 'record' : 'batch'}.`,
+    )
+  }
+
+  #end(batch: Batch): void {
+    this.#running.delete(batch.reader.name)
+    this.#parts.readers.finish(batch)
+    // Another call may use up the time of the shutdown.
+    if (this.#running.size > 0 && this.#isOver) void this.#parts.commits.autoCommit()
   }
 }

@@ -61,7 +61,7 @@ export function isOwn(note: string): boolean {
 function failIfStuck(exitCode: number): void {
   if (exitCode !== 0) return
   for (const records of stuck) {
-    if (records.progress?.interruption !== undefined) continue
+    if (records.progress?.isExcused) continue
     process.stderr.write(`Error: ${records.stuck}\n`)
     process.exitCode = 1
   }

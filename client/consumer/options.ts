@@ -8,6 +8,7 @@ import { type ClientProperties, given } from '../properties.ts'
 import {
   type Assignor,
   cooperativeStickyAssignor,
+  kafkaJsAssignor,
   rangeAssignor,
   roundRobinAssignor,
 } from './group/assignors.ts'
@@ -36,6 +37,8 @@ export interface ConsumerSettings {
   readonly autoOffsetReset: 'earliest' | 'latest' | 'none' | { readonly agoMs: number }
   /** Leaves out aborted transactions, and waits for open ones. */
   readonly readCommitted: boolean
+  /** A pause lasts through rebalances, and `pause()` also covers partitions that come later. Default: false. */
+  readonly keepPauses?: boolean
   readonly fetchMinBytes: number
   readonly fetchMaxWaitMs: number
   readonly fetchMaxBytes: number
@@ -58,10 +61,10 @@ export type ConsumerOptions = Partial<ConsumerSettings>
 
 const MiB = 1024 * 1024
 
-/** As in Java, except that a consumer creates no topics, and looks for new partitions more often. */
+/** As in Java, except that a consumer creates no topics, looks for new partitions more often, and can join a group of KafkaJS. */
 const DEFAULTS: ConsumerSettings = {
   groupProtocol: 'classic',
-  assignors: [rangeAssignor, cooperativeStickyAssignor],
+  assignors: [rangeAssignor, cooperativeStickyAssignor, kafkaJsAssignor],
   sessionTimeoutMs: 45_000,
   heartbeatIntervalMs: 3000,
   maxPollIntervalMs: 300_000,
@@ -98,6 +101,7 @@ const RULES: OptionRules<ConsumerOptions> = {
     autoCommitIntervalMs: 'number',
     autoOffsetReset: 'own',
     readCommitted: 'flag',
+    keepPauses: 'flag',
     fetchMinBytes: 'number',
     fetchMaxWaitMs: 'number',
     fetchMaxBytes: 'number',

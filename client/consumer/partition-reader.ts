@@ -28,6 +28,29 @@ export function placeOf(record: ConsumedRecord): string {
   return `offset ${record.offset} of ${partitionName(record)}`
 }
 
+/** A record with bytes of its own. */
+export function copyOf(record: ConsumedRecord): ConsumedRecord {
+  const { key, value, headers } = record
+  return {
+    ...record,
+    key: key && Buffer.from(key),
+    value: value && Buffer.from(value),
+    headers:
+      headers === NO_HEADERS
+        ? headers
+        : headers.map((header) => ({ key: header.key, value: header.value && Buffer.from(header.value) })),
+  }
+}
+
+/** Roughly the memory that a copy takes. */
+export function sizeOf({ key, value, headers }: ConsumedRecord): number {
+  const sizeBytes = OBJECT_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+  return headers.reduce(
+    (sum, one) => sum + OBJECT_BYTES + one.key.length + (one.value?.length ?? 0),
+    sizeBytes,
+  )
+}
+
 /** An offset, an end of the log, or the first record at a time or later (the end, if there is none). */
 export type Place = number | 'earliest' | 'latest' | { readonly timestamp: number }
 
@@ -46,6 +69,7 @@ export interface Chunk {
   readonly aborted: { readonly producerId: number; readonly firstOffset: number }[]
 }
 
+const OBJECT_BYTES = 200
 const NO_HEADERS: readonly RecordHeader[] = Object.freeze([])
 
 export class PartitionReader implements TopicPartition {
@@ -83,6 +107,8 @@ export class PartitionReader implements TopicPartition {
   readonly #checkCrcs: boolean
   readonly #maxDecompressedBytes: number | undefined
   readonly #abortedProducers = new Set<number>()
+  /** Records that were handed out and have come back, and the position after them. They come before the chunks. */
+  #kept: { readonly records: ConsumedRecord[]; readonly position: number; readonly epoch: number } | undefined
   #nextBatch = 0
   #cursor: RecordCursor | undefined
   #baseOffset = 0
@@ -99,13 +125,36 @@ export class PartitionReader implements TopicPartition {
     this.#maxDecompressedBytes = maxDecompressedBytes
   }
 
+  get hasUnread(): boolean {
+    return this.chunks.length > 0 || this.#kept !== undefined
+  }
+
+  /** Takes back the records that were handed out last. `epoch` belongs to the record before them. */
+  keep(records: readonly ConsumedRecord[], epoch: number): void {
+    const after = this.#kept ?? { records: [], position: this.position, epoch: this.epoch }
+    this.#kept = { ...after, records: records.concat(after.records) }
+    this.position = records[0]!.offset
+    this.epoch = epoch
+  }
+
+  /** Hands out records that have come back. Call it before `next`. */
+  takeKept(maxRecords: number): ConsumedRecord[] {
+    const kept = this.#kept
+    if (kept === undefined) return []
+    const records = kept.records.splice(0, maxRecords)
+    if (kept.records.length === 0) this.#kept = undefined
+    this.position = kept.records[0]?.offset ?? kept.position
+    this.epoch = kept.records.length === 0 ? kept.epoch : records.at(-1)!.leaderEpoch
+    return records
+  }
+
   /** Drops what is fetched ahead. */
   moveTo(place: number | NonNullable<PartitionReader['start']>, epoch = -1): void {
     this.start = typeof place === 'number' ? undefined : place
     this.position = this.fetchOffset = typeof place === 'number' ? place : -1
     this.epoch = this.fetchEpoch = epoch
     this.version += 1
-    this.waitsFor = undefined
+    this.waitsFor = this.#kept = undefined
     while (this.chunks.length > 0) this.#endChunk()
   }
 

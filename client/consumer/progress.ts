@@ -29,6 +29,11 @@ export class Progress {
     if (name !== undefined) return `the process has received ${name}`
     return this.#signal?.aborted ? 'the signal of their poll is aborted' : undefined
   }
+
+  /** Whether a stop explains why the records are not committed. An abort does not if all are read: it may be the poll's timeout. */
+  get isExcused(): boolean {
+    return receivedSignal() !== undefined || (this.#signal?.aborted === true && this.unfinished > 0)
+  }
 }
 
 const PROGRESS = Symbol('progress')

@@ -5,7 +5,29 @@ import type { Background } from './background.ts'
 import type { NewPartitions } from './new-partitions.ts'
 import { type Chunk, type ConsumedRecord, PartitionReader } from './partition-reader.ts'
 
+/** The records of one call of a handler. The handler may change `records`, so the other fields describe them. */
+export interface Batch {
+  readonly reader: PartitionReader
+  readonly records: ConsumedRecord[]
+  readonly offset: number
+  readonly lastOffset: number
+  readonly count: number
+  /** The leader epoch of the record before, or -1. */
+  readonly epoch: number
+  /** The reader's version. Another one means that it has moved since. */
+  readonly version: number
+  /** Whether the partition's turn is over after this batch. */
+  readonly endsTurn: boolean
+}
+
+/** For messages. */
+export function placeOfBatch({ reader, offset, lastOffset }: Batch): string {
+  return `${offset === lastOffset ? `offset ${offset}` : `offsets ${offset} to ${lastOffset}`} of ${reader.name}`
+}
+
 export class Readers {
+  /** Whether several partitions are handled at the same time. */
+  isConcurrent = false
   /** True if a position has moved without a record. `poll` clears it. */
   hasMoved = false
   readonly #background: Background
@@ -13,6 +35,10 @@ export class Readers {
   readonly #all = new Map<string, PartitionReader>()
   /** The readers that may have chunks. Each reads one chunk in its turn. */
   readonly #waiting = new Set<PartitionReader>()
+  /** For handlers: the readers that come before the waiting ones, because they are in the middle of a chunk or their wait is over. */
+  readonly #preferred = new Set<PartitionReader>()
+  /** With `keepPauses`: the application's last word on each partition, and on all others. */
+  readonly #pauses = { byName: new Map<string, boolean>(), others: false }
   readonly #failures = new Map<PartitionReader, unknown>()
   readonly #changes = new Map<PartitionReader, PromiseWithResolvers<void>>()
   readonly #newPartitions: NewPartitions
@@ -25,6 +51,10 @@ export class Readers {
     this.#newPartitions = newPartitions
     this.#background = background
     this.#onChange = onChange
+  }
+
+  get size(): number {
+    return this.#all.size
   }
 
   all(): PartitionReader[] {
@@ -47,6 +77,8 @@ export class Readers {
     for (const partition of partitions) {
       const reader = this.find(partition) ?? new PartitionReader(partition, checkCrcs, maxDecompressedBytes)
       this.#all.set(reader.name, reader)
+      if (this.#pauses.byName.get(reader.name) ?? this.#pauses.others)
+        this.setPausedBy('application', reader, true)
     }
     this.#onChange()
   }
@@ -55,6 +87,7 @@ export class Readers {
     for (const reader of partitions.flatMap((partition) => this.find(partition) ?? [])) {
       this.move(reader, 'committed')
       this.#waiting.delete(reader)
+      this.#preferred.delete(reader)
       this.#all.delete(reader.name)
     }
   }
@@ -73,9 +106,16 @@ export class Readers {
     return change.promise
   }
 
-  setPaused(partitions: readonly TopicPartition[], isPaused: boolean): void {
-    for (const reader of partitions.map((partition) => this.get(partition)))
-      this.setPausedBy('application', reader, isPaused)
+  /** Without `partitions`, it means all. A timer may resume a partition that has gone to another member, so that is no error. */
+  setPaused(partitions: readonly TopicPartition[] | undefined, isPaused: boolean): void {
+    const { keepPauses } = this.#background.settings
+    const readers = partitions?.flatMap((one) =>
+      isPaused && !keepPauses ? this.get(one) : (this.find(one) ?? []),
+    )
+    for (const reader of readers ?? this.all()) this.setPausedBy('application', reader, isPaused)
+    if (!keepPauses) return
+    if (partitions === undefined) Object.assign(this.#pauses, { byName: new Map(), others: isPaused })
+    else for (const partition of partitions) this.#pauses.byName.set(partitionName(partition), isPaused)
   }
 
   setPausedBy(cause: keyof PartitionReader['pausedBy'], reader: PartitionReader, isPaused: boolean): void {
@@ -83,13 +123,6 @@ export class Readers {
     reader.isPaused = reader.pausedBy.application || reader.pausedBy.retry
     this.#offer(reader)
     this.#onChange()
-  }
-
-  /** The record comes again. Returns its reader, unless the partition is no longer assigned. */
-  putBack(record: ConsumedRecord): PartitionReader | undefined {
-    const reader = this.find(record)
-    if (reader !== undefined && reader.position > record.offset) this.move(reader, record.offset)
-    return reader
   }
 
   deliver(reader: PartitionReader, chunk: Chunk): void {
@@ -156,6 +189,79 @@ export class Readers {
     return undefined
   }
 
+  /** For handlers: the reader whose turn it is. It is offered again when `finish` or a new chunk comes. */
+  nextInTurn(): PartitionReader | undefined {
+    // A poll before `run` may have stopped in the middle of a chunk.
+    if (this.#current !== undefined) this.#preferred.add(this.#current)
+    this.#current = undefined
+    for (const queue of [this.#preferred, this.#waiting])
+      for (const reader of queue) {
+        this.#preferred.delete(reader)
+        this.#waiting.delete(reader)
+        if (!reader.isPaused && reader.hasUnread) return reader
+      }
+    return undefined
+  }
+
+  /** Gives the reader the next turn. */
+  prefer(reader: PartitionReader): void {
+    this.#preferred.add(reader)
+    this.#background.pollBell.ring()
+  }
+
+  /** Hands out records of one partition. They are in hand until `finish` or `putBack`, whatever the other partitions do. */
+  take(reader: PartitionReader, maxRecords: number): Batch | undefined {
+    const { position, epoch } = reader
+    const [chunk] = reader.chunks
+    const records = reader.takeKept(maxRecords)
+    try {
+      while (records.length < maxRecords && reader.chunks.length > 0) {
+        const { delivery } = reader.chunks[0]!
+        const record = reader.next()
+        if (record !== undefined) records.push(record)
+        else {
+          if (delivery.unreadChunks === 0 || this.#waiting.size === 0) this.#onChange()
+          if (records.length === 0) break
+        }
+      }
+    } catch (error) {
+      reader.rewind()
+      this.fail(reader, error)
+    }
+    if (reader.waitsFor === 'reading' && !reader.hasUnread) this.#onChange()
+    if (records.length === 0) {
+      if (reader.hasUnread) this.#waiting.add(reader)
+      return undefined
+    }
+    this.#handOutFrom(reader, position, epoch)
+    const { offset } = records[0]!
+    return {
+      reader,
+      records,
+      offset,
+      lastOffset: records.at(-1)!.offset,
+      count: records.length,
+      epoch: offset === position ? epoch : -1,
+      version: reader.version,
+      endsTurn: reader.chunks[0] !== chunk,
+    }
+  }
+
+  /** The batch comes again: from `records`, if they are given and the reader has not moved, or else from the broker. */
+  putBack({ reader, offset, epoch, version }: Batch, records?: readonly ConsumedRecord[]): void {
+    if (records !== undefined && reader.version === version) reader.keep(records, epoch)
+    else if (reader.position > offset) this.move(reader, offset)
+    reader.inHand.round = -1
+  }
+
+  /** The call of the handler has ended. */
+  finish({ reader, endsTurn }: Batch): void {
+    reader.inHand.round = -1
+    // `assign` may have replaced the reader meanwhile.
+    const next = this.#all.get(reader.name)
+    if (next?.hasUnread) (endsTurn ? this.#waiting : this.#preferred).add(next)
+  }
+
   #handOutFrom(reader: PartitionReader, offset: number, epoch: number): void {
     const { inHand } = reader
     inHand.round = this.#round
@@ -178,7 +284,7 @@ export class Readers {
   }
 
   #offer(reader: PartitionReader): void {
-    if (reader.isPaused || reader.chunks.length === 0) return
+    if (reader.isPaused || !reader.hasUnread) return
     if (reader !== this.#current) this.#waiting.add(reader)
     this.#background.pollBell.ring()
   }

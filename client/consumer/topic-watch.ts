@@ -17,13 +17,15 @@ export class TopicWatch {
   topics: readonly string[] | undefined
   /** The topics that other members read. The leader of a classic group watches them too. */
   othersTopics: readonly string[] = []
+  /** Since when every refresh has failed. */
+  failsSinceMs: number | undefined
   readonly newPartitions: NewPartitions
   readonly #background: Background
   readonly #onRefresh: () => void
   readonly #bell = new Bell()
   #wanted: readonly string[] | TopicPattern | undefined
   #missing = new Set<string>()
-  #warnAtMs: number | undefined
+  #hasWarned = false
 
   /** `onRefresh` runs after each try, also after a failed one. */
   constructor(background: Background, onRefresh: () => void) {
@@ -50,8 +52,10 @@ export class TopicWatch {
     for (let inARow = 1; !background.signal.aborted; inARow += 1) {
       try {
         await this.#refresh(this.#wanted!)
-        this.#warnAtMs = undefined
+        this.failsSinceMs = undefined
+        this.#hasWarned = false
       } catch (error) {
+        this.failsSinceMs ??= performance.now()
         if (isRetriable(error)) this.#warnIfLasting(error)
         background.report(error)
         this.refreshSoon()
@@ -85,9 +89,9 @@ export class TopicWatch {
   }
 
   #warnIfLasting({ text }: KafkaError): void {
-    this.#warnAtMs ??= performance.now() + WARN_AFTER_MS
-    if (performance.now() < this.#warnAtMs || this.#background.cluster.settings.onRetry !== undefined) return
-    this.#warnAtMs = Infinity
+    if (this.#hasWarned || this.#background.cluster.settings.onRetry !== undefined) return
+    if (performance.now() - this.failsSinceMs! < WARN_AFTER_MS) return
+    this.#hasWarned = true
     this.#background.warn(`The consumer reaches no broker, and tries on. ${text}`)
   }
 

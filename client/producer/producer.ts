@@ -28,7 +28,7 @@ import {
 import { UnheardFailures } from './unheard-failures.ts'
 
 export { type ProducerOptions, producerOptionsOf } from './options.ts'
-export type { Delivery, DeliveryCallback, ProducerRecord } from './record.ts'
+export type { Bytes, Delivery, DeliveryCallback, Header, ProducerRecord } from './record.ts'
 
 export interface ProducerMetrics extends Readonly<SenderCounts> {
   readonly failedRecords: number

@@ -4,7 +4,8 @@ import path from 'node:path'
 
 import { execa } from 'execa'
 
-import { createTopics } from '../../client/api.ts'
+import { createTopics, listGroupOffsets } from '../../client/api.ts'
+import { edited } from '../promises/behaviour/manuals.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { Scene } from './consumer/scene.ts'
 import { valuesOf } from './producer/read-back.ts'
@@ -15,7 +16,7 @@ const BLOCKS = Array.from(
   readFileSync(`${ROOT}/docs/client.md`, 'utf8').matchAll(/^```js\n(.*?)^```/gms),
   ([, code]) => code!,
 )
-const [connect, write, run, ownLoop, transform, ownTransactions, properties, ...untested] = BLOCKS
+const [connect, write, run, batches, ownLoop, transform, ownTransactions, properties, ...untested] = BLOCKS
 const ORDERS = numbers(1000)
 /** The examples parse each order. This makes that fail once. */
 const FAILING_ONCE = `const parse = JSON.parse
@@ -29,7 +30,7 @@ function start(name: string, ...parts: (string | undefined)[]) {
     .join('\n')
     .replaceAll('brokerkit/client', `${ROOT}/lib/client.js`)
     .replace('localhost:9092', scene.brokers.bootstrap[0]!)
-    .replaceAll(/'(?=orders|invoices|packing|archive|billing)/g, `'${name}`)
+    .replaceAll(/'(?=orders|invoices|packing|loading|archive|billing)/g, `'${name}`)
   const child = execa(process.execPath, ['--input-type=module'], {
     input,
     cwd: scene.brokers.folder,
@@ -73,12 +74,13 @@ test('writing stores all records, or fails', async () => {
 
 test.each([
   ['run', run, 'packing', 3],
+  ['runBatch', batches, 'loading', 0],
   ['a loop', ownLoop, 'archive', 0],
 ] as const)('%s goes on after a failure, and commits at SIGTERM', async (_, code, group, from) => {
   const name = await withOrders()
   expect(await start(name, FAILING_ONCE, code)).toMatchObject({
     exitCode: 1,
-    stderr: expect.stringMatching(/BrokerkitWarning.*planned/s),
+    stderr: expect.stringMatching(code === ownLoop ? /planned/ : /BrokerkitWarning.*planned/s),
   })
   const again = start(name, code)
   await again.prints('999').finally(() => again.kill())
@@ -87,6 +89,19 @@ test.each([
   expect(
     await scene.consumer({ groupId: name + group }).committed([{ topic: `${name}orders`, partition: 0 }]),
   ).toMatchObject([{ offset: 1000 }])
+})
+
+test('the loop skips nothing if a bulk insert fails and the program catches that', async () => {
+  const name = await withOrders()
+  const bulk = edited(ownLoop!, [
+    /for \(const .*\n.*/,
+    "await Promise.reject((await consumer.poll()).map(({ value }) => String(value)).length + ' rows')",
+  ])
+  expect(await start(name, `async function main() {\n${bulk}}\nmain().catch(console.log)`)).toMatchObject({
+    exitCode: 0,
+    stdout: '500 rows',
+  })
+  expect(await listGroupOffsets(scene.cluster, `${name}archive`)).toMatchObject([{ offset: 0 }])
 })
 
 test('SIGTERM still ends a process that starts run again and again', async () => {

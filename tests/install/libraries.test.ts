@@ -1,5 +1,5 @@
 /** `brokerkit/client`, `brokerkit/schemas`, `brokerkit/streams` and `brokerkit/testing` work with the tools that applications use. */
-import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 
@@ -259,5 +259,20 @@ describe('from the tarball of the libraries', () => {
     expect(await run(NODE_20, 'main.mjs')).toBe(RECORD)
     const withZstd = run(NODE_20, '--eval', `require('./application.cjs').${call('zstd')}`)
     await expect(withZstd).rejects.toThrow('zstd needs Node 22.15 or newer, and this is Node 20.18.0')
+  })
+
+  test("the manual's command adds the test broker, and leaves the client in production", async () => {
+    const whole = await outputIn({ cwd: repository }, 'npm', 'run', '--silent', 'package')
+    const page = readFileSync(path.join(ROOT, 'docs/test-broker.md'), 'utf8')
+    const words = [...page.matchAll(/^npm install (.+)/gm)].at(-1)![1]!.split(' ')
+    await installIn(
+      { cwd },
+      ...words.map((word) => word.replace(/path\/to\/.+/, path.join(repository, whole))),
+    )
+    const start = "require('brokerkit-full/testing').startBroker().then((broker) => broker.stop())"
+    await run(NODE_20, '--eval', start)
+    await run('npm', 'ci', '--omit=dev', '--ignore-scripts')
+    expect(await run(NODE_20, 'main.mjs')).toBe(RECORD)
+    expect(readdirSync(path.join(cwd, 'node_modules'))).not.toContain('brokerkit-full')
   })
 })

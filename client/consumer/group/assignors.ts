@@ -70,6 +70,9 @@ export const roundRobinAssignor: Assignor = {
   },
 }
 
+/** KafkaJS has only this assignor, so a rolling deploy from KafkaJS needs its name. */
+export const kafkaJsAssignor: Assignor = { ...roundRobinAssignor, name: 'RoundRobinAssigner' }
+
 /** Gives the members equally many partitions, as far as their subscriptions allow, and moves few. */
 export const cooperativeStickyAssignor: Assignor = {
   name: 'cooperative-sticky',

@@ -11,7 +11,7 @@ import type { DecodedResponse } from '../../../common/protocol/schema.ts'
 import type { Connection, RequestOptions } from '../../connection.ts'
 import { checked } from '../../errors.ts'
 import { Bell, isRetriable } from '../background.ts'
-import type { Assignor, Share } from './assignors.ts'
+import { type Assignor, kafkaJsAssignor, type Share } from './assignors.ts'
 import { decodeShare, encodeShares, encodeSubscription, subscribersOf } from './classic-messages.ts'
 import { type GroupMetadata, isOneOf, Member } from './member.ts'
 
@@ -170,10 +170,19 @@ export class ClassicMember extends Member {
     this.watch.othersTopics = []
     const assignments = joined.leader === joined.memberId ? await this.#lead(joined, assignor) : []
     const sync = { ...this.identity, protocolType, protocolName: assignor.name, assignments }
-    return {
-      assignor,
-      share: decodeShare(checked(await connection.request(SyncGroup, sync, held)).assignment),
-    }
+    const share = decodeShare(checked(await connection.request(SyncGroup, sync, held)).assignment)
+    return { assignor, share: assignor.name === kafkaJsAssignor.name ? this.#subscribedPartOf(share) : share }
+  }
+
+  /** A leader that runs KafkaJS deals out its own topics, whatever the other members have subscribed to. */
+  #subscribedPartOf(share: Share): Share {
+    const others = new Set(share.partitions.map(({ topic }) => topic))
+    for (const topic of this.#topics) others.delete(topic)
+    if (others.size > 0)
+      this.background.warn(
+        `The leader of group ${this.identity.groupId} has assigned partitions of ${[...others].join(', ')} to this consumer, which has not subscribed to that. Nobody reads them. With KafkaJS in a group, give all members the same topics.`,
+      )
+    return { ...share, partitions: share.partitions.filter(({ topic }) => !others.has(topic)) }
   }
 
   async #lead(joined: Joined, assignor: Assignor): Promise<ReturnType<typeof encodeShares>> {

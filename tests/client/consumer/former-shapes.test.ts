@@ -11,7 +11,9 @@ describe.each([
   ['0.2', '1ca2807'],
   ['0.3', '632c876d'],
   ['0.4', 'f7c6d63b'],
-] as const)('%s', (version, release) => {
+  // The contract is closed, so this column must stay that of 0.5.0.
+  ['today', '0.5.0'],
+] as const)('column %s, release %s', (version, release) => {
   const folder = newPath(release)
   beforeAll(() => unpackFormerRelease(folder, release))
 

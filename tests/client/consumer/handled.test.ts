@@ -1,4 +1,6 @@
 /** What a consumer commits by itself, and where it goes on after a failure. */
+import { mkdirSync } from 'node:fs'
+
 import {
   Cluster,
   type Consumer,
@@ -80,6 +82,27 @@ describe('close', () => {
       await broker.stop()
     }
   })
+})
+
+test('disconnectedMs tells a health check that no broker answers', async () => {
+  const folder = `${scene.brokers.folder}/restarted`
+  mkdirSync(folder)
+  let broker = await startBroker({ folder })
+  const cluster = new Cluster({ bootstrap: broker.address })
+  try {
+    await new Producer(cluster).send({ topic: 't', partition: 0, value: 'a' })
+    const consumer = scene.consumer({}, cluster)
+    consumer.assign([{ topic: 't', partition: 0 }])
+    await take(consumer, 1)
+    expect(consumer.disconnectedMs()).toBe(0)
+    await broker.end('SIGKILL')
+    await waitUntil(() => consumer.disconnectedMs() > 200, 'the consumer notices')
+    broker = await startBroker({ folder, port: broker.port })
+    await waitUntil(() => consumer.disconnectedMs() === 0, 'the consumer has a broker again')
+  } finally {
+    cluster.close()
+    await broker.stop()
+  }
 })
 
 describe('run', () => {

@@ -13,6 +13,9 @@ test.each([
   ['throw exitCode strict poll', '0,1/1 0,1/3 0,1/0 0,1/0', 'not committed yet'],
   ['exit exit exit idle exit', '0,1/0 0,1/0 0,1/1 /0 0,1/1', 'makes no progress'],
   ['throw throw poll poll', '0,1/1 0,1/1 0,1/0 2,3/0', 'not committed yet'],
+  ['abort abort abort', '0,1/0 0,1/0 0,1/1', 'add "await consumer.commit()" after that work'],
+  ['abort abort abort+commit abort', '0,1/0 0,1/0 0,1/0 2,3/0', 'is deprecated'],
+  ['abort abort signal cancel', '0,1/0 0,1/0 0,1/0 0/0', 'is aborted'],
   ['thrice', '0,1,0,1,0,1/1', 'makes no progress'],
 ])(
   'jobs that end with records in hand: %s',

@@ -1,5 +1,6 @@
 /** Real brokers for the consumer's tests, and consumers that end with their test. */
 import { Produce } from '../../../common/protocol/apis/produce.ts'
+import { listGroupOffsets } from '../../../client/admin/groups.ts'
 import { partitionName } from '../../../client/admin/leaders.ts'
 import { Cluster } from '../../../client/cluster.ts'
 import { type ConsumedRecord, Consumer, type ConsumerOptions } from '../../../client/consumer/consumer.ts'
@@ -28,9 +29,9 @@ export class Scene {
   #names = 0
 
   /** To be called where tests are declared. */
-  constructor(brokers = 1) {
+  constructor(brokers = 1, settings: Readonly<Record<string, string>> = {}) {
     beforeAll(async () => {
-      this.brokers = await startCluster({ brokers, overrides: QUICK_GROUPS })
+      this.brokers = await startCluster({ brokers, overrides: { ...QUICK_GROUPS, ...settings } })
       this.wire = new WireClient(this.brokers.bootstrap)
       this.cluster = new Cluster({ bootstrap: this.brokers.bootstrap })
     }, 120_000)
@@ -76,6 +77,14 @@ export class Scene {
     }
     const { responses } = await this.wire.send(await this.wire.leaderAddress(topic, 0), Produce, 9, request)
     checked(responses[0]!.partitionResponses[0]!)
+  }
+
+  /** The offsets of the group that has the topic's name, by partition. */
+  async offsets(topic: string): Promise<number[]> {
+    const offsets: number[] = []
+    for (const { partition, offset } of await listGroupOffsets(this.cluster, topic))
+      offsets[partition] = offset
+    return offsets
   }
 
   consumer(options: ConsumerOptions = {}, cluster = this.cluster): Consumer {

@@ -2,6 +2,7 @@
  * The ways in which a program can end with records in hand, and what each release does with them (docs/design/client.md).
  * The topic has ten records. An outcome compares the handled records with the group's offset after the process has ended:
  * `=` is exact, `+3` repeats three handled records, `-3` skips three records, and `.` lacks the call. 0.1 had no library.
+ * The column `today` is frozen since 0.5.0: any other outcome would make some program skip records, or stop advancing.
  */
 import { execa } from 'execa'
 

@@ -18,11 +18,19 @@ export function clientScenarios(folder: string): Scenarios {
   ])
   const withWork = (text: string): string =>
     edited(manual.take(text), ['JSON.parse(String(value))', 'await work($&)'])
-  const loop = withWork('await consumer.poll(')
+  const ownLoop = withWork('await consumer.poll(')
+  // Programs with a plain close must go on working, although the manual no longer shows it.
+  const loop = ownLoop.replace("close({ commit: 'handled' })", 'close()')
   const withoutCommit = edited(loop, ['await consumer.commit()', ''])
   const readers = {
     run: withWork('consumer.run('),
-    'own loop': loop,
+    ...(manual.examples.some((code) => code.includes('.runBatch(')) && {
+      runBatch: edited(manual.take('.runBatch('), [
+        /rows.forEach.*/,
+        "{ for (const row of rows) console.log('Inserting', await work(row)) }",
+      ]),
+    }),
+    'own loop': ownLoop,
     transform: withWork('await transform('),
     'own transactions': edited(manual.take('.sendOffsets('), [
       'await writer.sendOffsets(',

@@ -3,6 +3,8 @@ import type { Address } from '../address.js';
 import type { Cluster } from '../cluster.js';
 import type { Connection } from '../connection.js';
 import type { ConsumerSettings } from './options.js';
+/** While records are at hand, the consumer lets the event loop turn this often, for heartbeats and the next fetch. */
+export declare const TURN_MS = 5;
 /** Wakes one waiting loop. If the loop does not wait now, its next wait ends at once. */
 export declare class Bell {
     #private;

@@ -1,18 +1,17 @@
 import { KafkaError } from '../../common/protocol/errors.js';
+import type { RecordHeader } from '../../common/protocol/record-codec.js';
 import { type Cluster, type RetryOptions, type TopicPartition } from '../cluster.js';
 import { type StopOptions } from '../stop-signal.js';
 import { type GroupMetadata } from './group/member.js';
 import { type PartitionOffset } from './group/offsets.js';
 import { type RebalanceListeners } from './group/ownership.js';
-import { type RecordHandler } from './handler-loop.js';
 import { type ConsumerOptions, type ConsumerSettings } from './options.js';
-import { type ConsumedRecord, type Place } from './partition-reader.js';
-import { type FailureOptions } from './retries.js';
+import type { ConsumedRecord, Place } from './partition-reader.js';
+import { type HandlerFailure, type HandlerRetryOptions } from './retries.js';
+import { type BatchHandler, type RecordHandler, type RunBatchOptions, type RunOptions } from './run-options.js';
 import { type TopicPattern } from './topic-watch.js';
 export { consumerOptionsOf } from './options.js';
-export type { ConsumedRecord, ConsumerOptions, GroupMetadata, PartitionOffset, Place, RebalanceListeners, RecordHandler, StopOptions, };
-export interface RunOptions extends StopOptions, FailureOptions {
-}
+export type { BatchHandler, ConsumedRecord, ConsumerOptions, GroupMetadata, HandlerFailure, HandlerRetryOptions, PartitionOffset, Place, RebalanceListeners, RecordHandler, RecordHeader, RunBatchOptions, RunOptions, StopOptions, };
 export interface PollOptions {
     /** Default: no limit. */
     readonly timeoutMs?: number | undefined;
@@ -27,7 +26,7 @@ export interface CloseOptions {
     /**
      * true: the records of the last poll are handled, so the auto commit covers them too. 'handled': the group reads them again. false:
      * commit nothing more. By default, they are committed at exit if the program has gone through all of them, and ends by itself with
-     * exit code 0, without a signal or an abort.
+     * exit code 0, without a signal or an abort. Relying on that default is deprecated.
      */
     readonly commit?: boolean | 'handled' | undefined;
 }
@@ -60,22 +59,33 @@ export declare class Consumer implements AsyncIterable<ConsumedRecord> {
     rewind(): void;
     /** The offset of the next record that the application gets. Waits if a broker must be asked for it. */
     position(partition: TopicPartition, options?: RetryOptions): Promise<number>;
-    /** The positions that are known now. `commit` takes them, and so does the producer's `sendOffsets`. */
+    /**
+     * The positions that are known now. `commit` takes them, and so does the producer's `sendOffsets`. With `runBatch` or `concurrency`,
+     * they pass only finished records, and those of the handler's call that asks.
+     */
     positions(): PartitionOffset[];
     /** The id of the topic to which the position belongs. A topic that is made again has another id. */
     topicIdOf(partition: TopicPartition): string;
     /** How many offsets lie between the position and the end, by the latest fetch. Undefined before the first one. */
     lag(partition: TopicPartition): number | undefined;
-    /** Polls return no records of these partitions (default: all). A partition that a later rebalance assigns is not paused. */
+    /** For health checks: how long the consumer has reached no broker, or else 0. Meanwhile `assignment` and `lag` tell the last known state. */
+    disconnectedMs(): number;
+    /** The application gets no records of these partitions (default: all). A rebalance may end the pause, unless `keepPauses` is set. */
     pause(partitions?: readonly TopicPartition[]): void;
+    /** Ignores partitions that are not assigned. */
     resume(partitions?: readonly TopicPartition[]): void;
     paused(): TopicPartition[];
     /**
-     * Gives each record to `handler`, one at a time, and commits only records whose handler has ended well. At SIGTERM, SIGINT or
-     * `close`, it finishes the record in hand, commits and resolves. If the handler throws, it commits the earlier records and
-     * rejects with that error, unless `retry` or `deadLetter` takes the record. In both cases the consumer is closed.
+     * Gives each record to `handler`, and commits only records whose handler has ended well. At SIGTERM, SIGINT or `close`, it finishes
+     * the records in hand, commits and resolves. If the handler throws, it commits the earlier records and rejects with that error,
+     * unless `retry` or `deadLetter` takes the record. In both cases the consumer is closed.
      */
     run(handler: RecordHandler, options?: RunOptions): Promise<void>;
+    /**
+     * Like `run`, but the handler gets several records of one partition. `retry` repeats a failed batch whole. Before `deadLetter`
+     * takes a record, the batch's records come one by one.
+     */
+    runBatch(handler: BatchHandler, options?: RunBatchOptions): Promise<void>;
     /**
      * Waits for records. The records of earlier polls now count as handled. It returns none if the time is up, if the consumer is closed
      * meanwhile, or if a position has moved past offsets without records for the application, such as the marker of a transaction.
@@ -101,7 +111,7 @@ export declare class Consumer implements AsyncIterable<ConsumedRecord> {
     /** Joins a classic group again at the next poll, so that its assignor runs with new `userData`. */
     enforceRebalance(): void;
     /**
-     * Waits for the handler of `run`, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
+     * Waits for the running handlers, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
      * commit fails. The cluster stays open. Inside the handler, it resolves at once, and `run` reports the outcome.
      */
     close({ timeoutMs, commit }?: CloseOptions): Promise<void>;

@@ -27,6 +27,8 @@ export interface ConsumerSettings {
     };
     /** Leaves out aborted transactions, and waits for open ones. */
     readonly readCommitted: boolean;
+    /** A pause lasts through rebalances, and `pause()` also covers partitions that come later. Default: false. */
+    readonly keepPauses?: boolean;
     readonly fetchMinBytes: number;
     readonly fetchMaxWaitMs: number;
     readonly fetchMaxBytes: number;

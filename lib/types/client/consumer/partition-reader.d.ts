@@ -14,6 +14,10 @@ export interface ConsumedRecord extends TopicPartition {
 }
 /** For messages. */
 export declare function placeOf(record: ConsumedRecord): string;
+/** A record with bytes of its own. */
+export declare function copyOf(record: ConsumedRecord): ConsumedRecord;
+/** Roughly the memory that a copy takes. */
+export declare function sizeOf({ key, value, headers }: ConsumedRecord): number;
 /** An offset, an end of the log, or the first record at a time or later (the end, if there is none). */
 export type Place = number | 'earliest' | 'latest' | {
     readonly timestamp: number;
@@ -74,6 +78,11 @@ export declare class PartitionReader implements TopicPartition {
     staleSinceMs: number | undefined;
     readonly chunks: Chunk[];
     constructor({ topic, partition }: TopicPartition, checkCrcs: boolean, maxDecompressedBytes?: number);
+    get hasUnread(): boolean;
+    /** Takes back the records that were handed out last. `epoch` belongs to the record before them. */
+    keep(records: readonly ConsumedRecord[], epoch: number): void;
+    /** Hands out records that have come back. Call it before `next`. */
+    takeKept(maxRecords: number): ConsumedRecord[];
     /** Drops what is fetched ahead. */
     moveTo(place: number | NonNullable<PartitionReader['start']>, epoch?: number): void;
     /** Drops what is fetched ahead, and keeps the position. */

@@ -10,6 +10,8 @@ export declare class TopicWatch {
     topics: readonly string[] | undefined;
     /** The topics that other members read. The leader of a classic group watches them too. */
     othersTopics: readonly string[];
+    /** Since when every refresh has failed. */
+    failsSinceMs: number | undefined;
     readonly newPartitions: NewPartitions;
     /** `onRefresh` runs after each try, also after a failed one. */
     constructor(background: Background, onRefresh: () => void);

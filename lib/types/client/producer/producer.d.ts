@@ -4,7 +4,7 @@ import { type Delivery, type DeliveryCallback, type ProducerRecord } from './rec
 import { type SenderCounts } from './sender.js';
 import { type GroupMember, type LiveMember, type OffsetToCommit, type TransactionState } from './transactions.js';
 export { type ProducerOptions, producerOptionsOf } from './options.js';
-export type { Delivery, DeliveryCallback, ProducerRecord } from './record.js';
+export type { Bytes, Delivery, DeliveryCallback, Header, ProducerRecord } from './record.js';
 export interface ProducerMetrics extends Readonly<SenderCounts> {
     readonly failedRecords: number;
     /** The memory that batches have now. */

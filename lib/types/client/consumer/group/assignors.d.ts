@@ -35,6 +35,8 @@ export interface Assignor {
 export declare const rangeAssignor: Assignor;
 /** Deals the partitions of all topics to the members in turn. */
 export declare const roundRobinAssignor: Assignor;
+/** KafkaJS has only this assignor, so a rolling deploy from KafkaJS needs its name. */
+export declare const kafkaJsAssignor: Assignor;
 /** Gives the members equally many partitions, as far as their subscriptions allow, and moves few. */
 export declare const cooperativeStickyAssignor: Assignor;
 /** The member id of each partition's owner. Of two members that claim a partition, the one of the later generation has it. */
