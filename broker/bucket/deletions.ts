@@ -21,6 +21,8 @@ export interface GroupOffset {
   readonly partition: number
   readonly offset: number
   readonly metadata: string
+  /** The offset is the start offset of a share group. */
+  readonly isShare?: true
 }
 
 export interface Deletion {
@@ -36,7 +38,12 @@ export async function markDeleted(
   deletion: Deletion,
   options?: CallOptions,
 ): Promise<void> {
-  await store.put(`${deletionFolder(deletion.topicId)}${brokerId}.json`, encodeDocument(deletion), options)
+  // Earlier releases would commit all of `offsets` for consumer groups.
+  const [offsets, shareOffsets] = [undefined, true].map((kind) =>
+    deletion.offsets.filter(({ isShare }) => isShare === kind),
+  )
+  const mark = encodeDocument({ ...deletion, offsets, shareOffsets })
+  await store.put(`${deletionFolder(deletion.topicId)}${brokerId}.json`, mark, options)
 }
 
 /** Yields the ids of the topics that may have a mark. */
@@ -103,18 +110,19 @@ export async function purgeTopic(
   await removeMarks(store, topicId, options)
 }
 
-function decodeDeletion(topicId: string, { name, deletedMs, offsets }: Fields): Deletion {
+function decodeDeletion(topicId: string, { name, deletedMs, offsets, shareOffsets = [] }: Fields): Deletion {
   return {
     topicId,
     name: matching(name, TOPIC_NAME, "the topic's name"),
     deletedMs: count(deletedMs, 'deletedMs'),
-    offsets: array(offsets, 'offsets').map((each) => {
-      const { group, partition, offset, metadata } = object(each, 'an offset')
+    offsets: [...array(offsets, 'offsets'), ...array(shareOffsets, 'shareOffsets')].map((each) => {
+      const { group, partition, offset, metadata, isShare } = object(each, 'an offset')
       return {
         group: string(group, 'group'),
         partition: count(partition, 'partition'),
         offset: integer(offset, 'offset'),
         metadata: string(metadata, 'metadata'),
+        ...(isShare === true && { isShare }),
       }
     }),
   }

@@ -19,6 +19,8 @@ export const shareFetch: Handler<typeof ShareFetch> = async (request, context) =
   const asked = new ShareRequest(request, context)
   check(request)
   const session = sessionOf(request, asked, context)
+  if (request.shareSessionEpoch === OPEN_SESSION)
+    for (const { topicId, partition } of session.partitions.values()) asked.outcomeOf(topicId, partition)
   const acknowledged = asked.acknowledge()
   if (request.shareSessionEpoch === CLOSE_SESSION) context.shares.sessions.end(session)
   const throttleTimeMs = request.maxRecords > 0 ? await deliver(request, asked, session, context) : 0

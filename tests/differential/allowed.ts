@@ -12,7 +12,7 @@ export const ALLOWED: readonly Allowed[] = [
   },
   {
     case: 'api versions: *',
-    path: /\.finalizedFeaturesEpoch$|\.(supported|finalized)Features\.(?!transaction|group|metadata)/,
+    path: /\.finalizedFeaturesEpoch$|\.(supported|finalized)Features\.(?!transaction|group|metadata|share)/,
     reason: 'features that are absent are not told',
   },
   {
@@ -34,6 +34,36 @@ export const ALLOWED: readonly Allowed[] = [
     case: 'groups: joining a group without a name',
     path: '*.protocolName',
     reason: 'no name of a protocol beside an error: "" as beside every other error, not null',
+  },
+  {
+    case: "share groups: a share group's id",
+    path: '*.protocolName',
+    reason: 'no name of a protocol beside an error: "" as beside every other error, not null',
+  },
+  {
+    case: 'share groups: a member joins and leaves',
+    path: /Epoch$/,
+    reason: 'a member gets its partitions with its first epoch; Apache Kafka first stores their state',
+  },
+  {
+    case: 'share groups: wrong fetches',
+    path: /^4 /,
+    reason: 'Apache Kafka trips over an unknown topic id; here that partition has the error, as in Fetch',
+  },
+  {
+    case: 'share groups: settings of a share group',
+    path: /^2 /,
+    reason: 'LATEST is taken for latest',
+  },
+  {
+    case: 'rights: every API *',
+    path: /AlterShareGroupOffsets.*\.topicId$/,
+    reason: 'a user who may not read a topic does not learn its id',
+  },
+  {
+    case: 'share groups: an exact limit',
+    path: /^3 .*acquiredRecords/,
+    reason: 'the same records, in one range where Apache Kafka names two',
   },
   {
     case: 'transactions: a marker for no topic',

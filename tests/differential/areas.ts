@@ -18,6 +18,7 @@ import { reassignments } from './areas/reassignments.ts'
 import { refusedCommits } from './areas/refused-commits.ts'
 import { rights } from './areas/rights.ts'
 import { security } from './areas/security.ts'
+import { shareGroups } from './areas/share-groups.ts'
 import { transactions } from './areas/transactions.ts'
 import { topics } from './areas/topics.ts'
 import type { Area } from './case.ts'
@@ -41,6 +42,8 @@ export const AREAS: readonly Area[] = [
   transactions,
   refusedCommits,
   groups,
+  // From here on, Apache Kafka has one more internal topic.
+  shareGroups,
   security,
   rights,
   // Quotas come last, because they would affect all later areas.

@@ -23,6 +23,13 @@ const SETTINGS = {
   'group.consumer.max.size': String(MOST_MEMBERS),
 }
 
+const SHARE_COORDINATOR = {
+  'share.coordinator.state.topic.num.partitions': '1',
+  'share.coordinator.state.topic.replication.factor': '1',
+  'share.coordinator.state.topic.min.isr': '1',
+  'group.share.assignment.interval.ms': '0',
+}
+
 export class Differential {
   readonly #broker: BrokerProcess
   readonly #kafka: KafkaServer
@@ -38,7 +45,11 @@ export class Differential {
     const port = await freePorts(PORT_COUNT)
     const kafka = await startKafkaServer(tools, {
       port,
-      overrides: { ...SETTINGS, ...securitySettings(port, USERS, { withController: true }) },
+      overrides: {
+        ...SETTINGS,
+        ...SHARE_COORDINATOR,
+        ...securitySettings(port, USERS, { withController: true }),
+      },
       // The run is too short to gain from the optimising compiler.
       jvm: ['-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'],
       // This feature would set min.insync.replicas for the cluster, and the answers would show that setting.

@@ -32,7 +32,9 @@ const generated: Rule = (value) =>
 const RULES: Readonly<Record<string, Rule>> = {
   errorCode: errorByName,
   topicConfigErrorCode: errorByName,
+  acknowledgeErrorCode: errorByName,
   errorMessage: text,
+  acknowledgeErrorMessage: text,
   batchIndexErrorMessage: text,
   documentation: text,
   clusterId: text,
@@ -79,6 +81,7 @@ const IDENTITY = [
   'brokerId',
   'memberId',
   'user',
+  'firstOffset',
 ]
 
 export function normalise(value: unknown, scene: Scene, field = ''): unknown {

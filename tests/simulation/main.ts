@@ -1,5 +1,5 @@
 /**
- * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--processes B] [--work W] [--faults F] [--durable] [--bucket] [--rot] [--mistakes] [--mirror] [--removals] [--story] [--plant BUG]`
+ * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--processes B] [--work W] [--faults F] [--durable] [--bucket] [--rot] [--mistakes] [--mirror] [--removals] [--queues] [--story] [--plant BUG]`
  * runs simulations with the seeds N, N+1, … The exit code is 1 if a run found a violation. The last line of the output
  * is then a command that repeats the first such run exactly.
  */
@@ -11,6 +11,7 @@ import { Watchdog } from './watchdog.ts'
 import { WORK, type Work } from './topics.ts'
 import { MistakesRun } from './backup/mistakes-run.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
+import { QueuesRun } from './queues/queues-run.ts'
 import { RemovalsRun } from './removals/removals-run.ts'
 
 interface Options {
@@ -28,10 +29,12 @@ interface Options {
   readonly mistakes?: boolean
   readonly mirror?: boolean
   readonly removals?: boolean
+  readonly queues?: boolean
   readonly story?: boolean
   readonly plant?: string
 }
 
+const RUNS = { mirror: MirrorRun, removals: RemovalsRun, mistakes: MistakesRun, queues: QueuesRun }
 const LINES_OF_A_FAILURE = 120
 /** A run may take this much processor time for each simulated second. That is about 30 times what it needs. */
 const PROCESSOR_MS_PER_SECOND = 1000
@@ -76,6 +79,7 @@ const program = new Command('npm run sim --')
   )
   .option('--mirror', 'move transfers to a second cluster by a mirror; takes only seeds and a plant')
   .option('--removals', 'remove files from log directories by hand; takes only seeds and a plant')
+  .option('--queues', 'let the workers of a share group do jobs; takes only seeds and a plant')
   .option('--story', 'print all that happened, also of runs that are fine')
   .parse()
 
@@ -109,7 +113,7 @@ for (
   runs += 1
   watchdog.begin(seed)
   const { seconds, partitions, processes, work, faults, plant } = options
-  const Run = options.mirror ? MirrorRun : options.removals ? RemovalsRun : options.mistakes && MistakesRun
+  const Run = Object.entries(RUNS).find(([kind]) => options[kind as keyof typeof RUNS])?.[1]
   const simulation = Run
     ? new Run(seed, PLANTS[plant ?? ''])
     : new Simulation({
@@ -135,7 +139,7 @@ if (failed.length > 0) {
   const several = processes === 1 ? '' : ` --processes ${processes}`
   const only = faults === undefined ? '' : ` --faults '${faults.join()}'`
   const durable = options.durable === true ? ' --durable' : ''
-  const bucket = (['mirror', 'removals', 'mistakes', 'bucket', 'rot'] as const)
+  const bucket = (['mirror', 'removals', 'mistakes', 'queues', 'bucket', 'rot'] as const)
     .map((kind) => (options[kind] ? ` --${kind}` : ''))
     .join('')
   const busy = work === undefined ? '' : ` --work ${work.join()}`

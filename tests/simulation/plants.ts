@@ -4,6 +4,8 @@
  */
 import { ClassicGroup } from '../../broker/coordinator/groups/classic-group.ts'
 import { Transaction } from '../../broker/coordinator/transactions/transaction.ts'
+import { DeadLetters } from '../../broker/coordinator/shares/dead-letters.ts'
+import { SharePartition } from '../../broker/coordinator/shares/share-partition.ts'
 import { topicKey } from '../../broker/metadata/keys.ts'
 import { BatchView } from '../../common/protocol/record-batch.ts'
 import { Leadership } from '../../broker/replication/leadership.ts'
@@ -41,6 +43,16 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     replace(MemoryBucket.prototype, 'put', (put) => {
       return function putAlways(key, content, options) {
         return put.call(this, key, content, { signal: options?.signal })
+      }
+    })
+  },
+  /** With --queues, like the next one. */
+  'acknowledgements are not stored first': () =>
+    replace(SharePartition.prototype, 'stored', () => () => Promise.resolve(undefined)),
+  'dead letters are written once': () => {
+    replace(DeadLetters.prototype, 'write', (write) => {
+      return function writeOnce(source, failed) {
+        return write.call(this, source, failed).catch(() => failed.length)
       }
     })
   },

@@ -2,11 +2,14 @@
  * Finds committed offsets beyond the end of a restored log. Without a restore point, or for a topic without a backup, a group may
  * have read records that the bucket lacks. It would skip the new records that get their offsets.
  */
-import type { PlainBatch } from '../../../common/protocol/plain-batch.ts'
+import { PlainBatch } from '../../../common/protocol/plain-batch.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
 import { decodeGroupRecord } from '../../coordinator/groups/group-records.ts'
 import { offsetBatch } from '../../coordinator/groups/offset-records.ts'
 import { OffsetStore } from '../../coordinator/groups/offset-store.ts'
+import { encodeShareRecord } from '../../coordinator/groups/share/records.ts'
+import { replayShare, type ShareGroup } from '../../coordinator/groups/share/share-group.ts'
+import { countStates, truncated } from '../../coordinator/shares/record-states.ts'
 import { type ReplayTarget, StateLoader, type StateLog } from '../../coordinator/state-loader.ts'
 
 const READ_BYTES = 1024 * 1024
@@ -26,13 +29,41 @@ export interface LoweredOffset {
   readonly to: number
 }
 
+interface Beyond {
+  readonly lowered: LoweredOffset
+  readonly correction: PlainBatch
+}
+
 /** `log` is a partition of `__consumer_offsets` without open transactions. The order depends only on its records. */
-export async function offsetsBeyond(
-  log: StateLog,
-  ends: LogEnds,
-  clock: Clock,
-): Promise<{ lowered: LoweredOffset; correction: PlainBatch }[]> {
-  const offsets = await replay(log, clock)
+export async function offsetsBeyond(log: StateLog, ends: LogEnds, clock: Clock): Promise<Beyond[]> {
+  const { offsets, shares, target } = newReplay()
+  const loader = new StateLoader({ bufferBytes: READ_BYTES, clock })
+  await loader.run(log, target, { checksBatches: false, isOver: () => false, reached() {} })
+  return [...commitsBeyond(offsets, ends), ...sharesBeyond(shares, ends)]
+}
+
+function sharesBeyond(shares: ReadonlyMap<string, ShareGroup>, ends: LogEnds): Beyond[] {
+  const topics = new Map(ends.map((topic) => [topic.id, topic]))
+  return [...shares].flatMap(([group, share]) =>
+    share.partitions().flatMap(({ topicId, partition, value }) => {
+      const restored = topics.get(topicId)
+      const [from, to] = [value.progress.startOffset + countStates(value.progress), restored?.ends[partition]]
+      if (to === undefined || from <= to) return []
+      const key = { group, topicId, partition }
+      const record = encodeShareRecord({
+        kind: 'partition',
+        key,
+        value: { ...value, progress: truncated(value.progress, to) },
+      })
+      return {
+        lowered: { group, topic: restored!.name, partition, from, to },
+        correction: PlainBatch.of([record]),
+      }
+    }),
+  )
+}
+
+function commitsBeyond(offsets: OffsetStore, ends: LogEnds): Beyond[] {
   const topics = new Map(ends.map((topic) => [topic.name, topic]))
   return [...offsets.groupIds()].flatMap((group) => {
     const own = offsets.of(group)
@@ -50,22 +81,17 @@ export async function offsetsBeyond(
   })
 }
 
-/** `offsets` gets what is replayed to `target`. */
-export function newReplay(): { offsets: OffsetStore; target: ReplayTarget } {
+/** `offsets` and `shares` get what is replayed to `target`. */
+export function newReplay(): { offsets: OffsetStore; shares: Map<string, ShareGroup>; target: ReplayTarget } {
   const offsets = new OffsetStore(() => Promise.reject(new Error('a replay writes nothing')))
+  const shares = new Map<string, ShareGroup>()
   const target: ReplayTarget = {
     replay(plain, offset, producerId) {
       const record = decodeGroupRecord(plain)
       if (record.kind === 'offset') offsets.replay(record, offset, producerId)
+      if (record.kind === 'share') replayShare(shares, record.record)
     },
     endTransaction: (producerId, committed) => offsets.endTransaction(producerId, committed),
   }
-  return { offsets, target }
-}
-
-async function replay(log: StateLog, clock: Clock): Promise<OffsetStore> {
-  const { offsets, target } = newReplay()
-  const loader = new StateLoader({ bufferBytes: READ_BYTES, clock })
-  await loader.run(log, target, { checksBatches: false, isOver: () => false, reached() {} })
-  return offsets
+  return { offsets, shares, target }
 }

@@ -1,6 +1,7 @@
 /** Reads from the bucket what groups had committed for a topic at a restore point. */
 import { atOnce } from '../../../common/runtime/at-once.ts'
 import { OFFSETS_TOPIC } from '../../coordinator/group-coordinator.ts'
+import { startOffsets } from '../../coordinator/groups/share/share-group.ts'
 import { replaying } from '../../coordinator/state-loader.ts'
 import type { GroupOffset } from '../deletions.ts'
 import { readManifest } from '../manifest.ts'
@@ -27,7 +28,7 @@ export async function offsetsAt(
     const view = stored && viewOf(stored.value, { point })
     if (view === undefined || view.misfit !== undefined)
       throw new BucketError(`the bucket does not have ${OFFSETS_TOPIC}-${partition} of that time`)
-    const { offsets, target } = newReplay()
+    const { offsets, shares, target } = newReplay()
     const reader = new ObjectReader(store, view.manifest, view.manifest.segments)
     for (const segment of view.manifest.segments) {
       for await (const batches of reader.read(segment)) {
@@ -38,6 +39,7 @@ export async function offsetsAt(
       }
     }
     for (const producerId of point.committing) offsets.endTransaction(producerId, true)
+    found.push(...startOffsets(shares.values(), topicId))
     for (const group of offsets.groupIds()) {
       for (const index of topic.positions.keys()) {
         const committed = offsets.of(group).get(topic.name, index, topicId)

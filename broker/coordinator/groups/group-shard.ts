@@ -23,6 +23,7 @@ import type { Replies, Request } from './messages.ts'
 import { expiredOffsets, type ExpiryView } from './offset-expiry.ts'
 import { OffsetStore, type OffsetToCommit, type OffsetOfGroup } from './offset-store.ts'
 import type { CommittedOffsets, TopicPartition } from './offsets.ts'
+import { startOffsets } from './share/share-group.ts'
 import { ShareGroups, type ShareGroupSettings } from './share/share-groups.ts'
 import { CONSUMER } from './subscriptions.ts'
 import { type StoredState, StoredStates } from './stored-state.ts'
@@ -383,7 +384,7 @@ export class GroupShard implements StateOwner {
   }
 
   offsetsOfTopic(topic: string, topicId: string): OffsetOfGroup[] {
-    return this.#offsets.ofTopic(topic, topicId)
+    return [...this.#offsets.ofTopic(topic, topicId), ...startOffsets(this.shares.all.values(), topicId)]
   }
 
   #open(id: string): LiveGroup {

@@ -18,6 +18,7 @@ export interface OffsetToCommit extends TopicPartition {
 export interface OffsetOfGroup extends Pick<CommittedOffset, 'offset' | 'metadata'> {
   readonly group: string
   readonly partition: number
+  readonly isShare?: true
 }
 
 /** Tombstones in one batch. */

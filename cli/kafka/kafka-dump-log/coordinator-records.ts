@@ -10,6 +10,7 @@ import {
   TransactionLogValue,
 } from '../../../common/protocol/records/transaction-records.ts'
 import type { Fields, Message } from '../../../common/protocol/schema.ts'
+import * as shares from '../../../common/protocol/share-state.ts'
 import { messageOf, ToolError } from '../../failures.ts'
 import { type JsonObject, messageJson } from '../../text/message-json.ts'
 import type { Decoder } from './decoders.ts'
@@ -30,6 +31,9 @@ export const decodeGroupRecord = decoderFor({
   7: [consumers.ConsumerGroupTargetAssignmentMemberKey, consumers.ConsumerGroupTargetAssignmentMemberValue],
   8: [consumers.ConsumerGroupCurrentMemberAssignmentKey, consumers.ConsumerGroupCurrentMemberAssignmentValue],
   16: [consumers.ConsumerGroupRegularExpressionKey, consumers.ConsumerGroupRegularExpressionValue],
+  [shares.SHARE_KEY_TYPES.group]: [shares.ShareGroupKey, shares.ShareGroupValue],
+  [shares.SHARE_KEY_TYPES.member]: [shares.ShareMemberKey, shares.ShareMemberValue],
+  [shares.SHARE_KEY_TYPES.partition]: [shares.SharePartitionKey, shares.SharePartitionValue],
 })
 
 export const decodeTransactionRecord = decoderFor({ 0: [TransactionLogKey, TransactionLogValue] })

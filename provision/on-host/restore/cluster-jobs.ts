@@ -24,13 +24,12 @@ import {
 } from '../../../broker/metadata/keys.ts'
 import type { KeyValue } from '../../../broker/metadata/snapshot.ts'
 import { MAX_OPERATIONS } from '../../../broker/metadata/store.ts'
-import { listGroupOffsets } from '../../../client/admin/groups.ts'
 import { LATEST, listOffsets } from '../../../client/admin/offsets.ts'
 import { Cluster } from '../../../client/cluster.ts'
 import { STATE_KEY } from '../../../common/mirror.ts'
 import { silentLogger } from '../../../common/runtime/logger.ts'
 import { lastingSettings, RESERVED_KEY } from '../../../common/schemas-topic.ts'
-import { commitOffsets } from './commit-offsets.ts'
+import { commitOffsets, presentOffsets } from './commit-offsets.ts'
 import type { JobContext } from './context.ts'
 import type { MetadataImage } from '../../../broker/metadata/image.ts'
 import { atOnce } from '../../../common/runtime/at-once.ts'
@@ -170,8 +169,7 @@ export function finishTopic(
     }
     const known = marked.filter(({ partition }) => partition < ends.length)
     for (const [group, offsets] of Map.groupBy(known, (each) => each.group)) {
-      const committed = (await listGroupOffsets(cluster, group)).filter(({ topic }) => topic === name)
-      const present = new Map(committed.map(({ partition, offset }) => [partition, offset]))
+      const present = await presentOffsets(cluster, offsets[0]!, name)
       const due = offsets.flatMap((each) => {
         const [now, end] = [present.get(each.partition) ?? Infinity, ends[each.partition]!]
         const offset = Math.min(each.offset, end)

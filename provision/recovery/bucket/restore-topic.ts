@@ -316,7 +316,9 @@ async function finish(
 function groupsText({ groups, left }: GroupsBack, name: string): string {
   const lines = (hasNewer: boolean): string[] =>
     left.flatMap((each) =>
-      each.hasNewer === hasNewer ? `${each.group}, ${name}-${each.partition}: ${each.offset}` : [],
+      each.hasNewer === hasNewer
+        ? `${each.group}${each.isShare ? ' (share group)' : ''}, ${name}-${each.partition}: ${each.offset}`
+        : [],
     )
   return paragraphs(
     section('These groups have their offsets again', groups),

@@ -50,6 +50,7 @@ import { ADMIN } from '../logins.ts'
 import type { Scene } from '../scene.ts'
 import * as groups from './group-requests.ts'
 import * as security from './security-requests.ts'
+import * as shares from './share-requests.ts'
 import * as transactions from './transaction-requests.ts'
 
 /** A topic that no user owns. */
@@ -69,6 +70,8 @@ export function namesOf(user: string) {
     group: `${user}.group`,
     /** Has a member of the consumer protocol. */
     consumers: `${user}.consumers`,
+    /** A share group without members. */
+    queue: `${user}.queue`,
     joined: `${user}.joined`,
     transaction: `${user}.transaction`,
     /** Another user, whose ACLs, credentials and quotas the requests change. */
@@ -89,12 +92,13 @@ export const SHARED_SET_UP: readonly Step[] = [
 ]
 
 /** Requests of a super user that create the groups and the transaction of one user. The topics must exist. */
-export function setUp({ topic, group, consumers, transaction }: Names): Step[] {
+export function setUp({ topic, group, consumers, queue, transaction }: Names): Step[] {
   return [
     produce([topic], 12),
     groups.commit(group, topic),
     groups.commit(group, FOREIGN),
     subscribe(consumers, { subscribedTopicNames: [topic] }),
+    eventually(shares.reset(queue, [topic], 1)),
     transactions.init(transaction, { transactionTimeoutMs: 900_000 }),
     transactions.add(transaction, { topic }),
   ]
@@ -235,6 +239,11 @@ export const READING: Readonly<Record<string, Row>> = {
   ConsumerGroupDescribe: row([GROUP], (n) =>
     ask(ConsumerGroupDescribe, 1, { groupIds: [n.consumers, n.absent], includeAuthorizedOperations: true }),
   ),
+  ShareGroupDescribe: row([GROUP], (n) => shares.describe([n.queue, n.absent], true)),
+  DescribeShareGroupOffsets: row([GROUP], (n) => [
+    shares.offsets(n.queue, three(n)),
+    shares.offsets(n.queue, null),
+  ]),
   OffsetFetch: row([GROUP], (n) => [
     ...[1, 7, 9].map((version) => committed(n.group, three(n), version)),
     committed(n.group, [n.topic, FOREIGN], 10),
@@ -292,6 +301,21 @@ const CHANGING: Readonly<Record<string, Row>> = {
     subscribe(n.consumers, { subscribedTopicNames: [n.topic] }),
     subscribe(n.consumers, { subscribedTopicNames: three(n) }),
   ]),
+  ShareFetch: row([GROUP], (n) =>
+    [FOREIGN, n.topic].map((topic) =>
+      mentions([], shares.fetch({ groupId: n.queue, topic }, 0, [], { maxWaitMs: 0 })),
+    ),
+  ),
+  ShareAcknowledge: row([GROUP], (n) =>
+    shares.acknowledge({ groupId: n.queue, topic: FOREIGN }, -1, [[0, 0, 1]]),
+  ),
+  AlterShareGroupOffsets: row([GROUP], (n) => shares.reset(n.queue, three(n), 1)),
+  DeleteShareGroupOffsets: row([GROUP], (n) => shares.deleteOffsets(n.queue, three(n))),
+  ShareGroupHeartbeat: row([GROUP], (n) =>
+    [[n.absent], three(n)].map((subscribedTopicNames) =>
+      mentions([], shares.beat(n.queue, 0, { subscribedTopicNames })),
+    ),
+  ),
   LeaveGroup: row([GROUP], (n) =>
     ask(LeaveGroup, 5, { groupId: n.consumers, members: [{ memberId: 'member' }] }),
   ),

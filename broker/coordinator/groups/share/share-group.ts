@@ -4,6 +4,7 @@
  */
 import { KafkaError } from '../../../../common/protocol/errors.ts'
 import type { TopicsView } from '../consumer/topics-view.ts'
+import type { OffsetOfGroup } from '../offset-store.ts'
 import { type AssignedTopic, assignShares, type ShareAssignment } from './assignor.ts'
 import type { ShareMember, ShareRecord, StoredPartition } from './records.ts'
 
@@ -168,4 +169,24 @@ export class ShareGroup {
     this.#target.revision = view.revision
     return this.#target.assignments
   }
+}
+
+/** Applies a record of the log. */
+export function replayShare(groups: Map<string, ShareGroup>, record: ShareRecord): void {
+  const id = record.key.group
+  if (record.value !== null && !groups.has(id)) groups.set(id, new ShareGroup(id))
+  groups.get(id)?.apply(record)
+  if (record.kind === 'group' && record.value === null) groups.delete(id)
+}
+
+export function startOffsets(groups: Iterable<ShareGroup>, ofTopicId: string): OffsetOfGroup[] {
+  return [...groups].flatMap((group) =>
+    group
+      .partitions()
+      .flatMap(({ topicId, partition, value: { progress } }) =>
+        topicId === ofTopicId && progress.startOffset >= 0
+          ? { group: group.id, partition, offset: progress.startOffset, metadata: '', isShare: true as const }
+          : [],
+      ),
+  )
 }

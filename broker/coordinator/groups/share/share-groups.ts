@@ -16,6 +16,7 @@ import {
   JOIN_EPOCH,
   LEAVE_EPOCH,
   type PartitionOfGroup,
+  replayShare,
   ShareGroup,
   type ShareHeartbeat,
 } from './share-group.ts'
@@ -68,11 +69,8 @@ export class ShareGroups {
 
   replay(record: ShareRecord): void {
     const id = record.key.group
-    if (record.value !== null && !this.#groups.has(id)) this.#groups.set(id, new ShareGroup(id))
-    const group = this.#groups.get(id)
-    group?.apply(record)
-    if (record.kind === 'group' && record.value === null) this.#groups.delete(id)
-    this.#options.onChange(id, group?.user || undefined)
+    replayShare(this.#groups, record)
+    this.#options.onChange(id, this.#groups.get(id)?.user || undefined)
   }
 
   start(): void {
