@@ -19,6 +19,7 @@ import type { PageTable } from './pages.ts'
 import { CAPACITY } from './provisioned/capacity.ts'
 import { PROVISIONED } from './provisioned/part.ts'
 import { TAIL } from './provisioned/tail.ts'
+import { QUEUES } from './queues.ts'
 import { REPLICATION } from './replication.ts'
 import { SCALE } from './scale.ts'
 import { SCHEMAS_PART } from './schemas/part.ts'
@@ -71,6 +72,7 @@ export const CLUSTER_PARTS: readonly ClusterPart[] = [
   FAILOVER,
   SCALE,
   GROUPS,
+  QUEUES,
   STATE,
   LOOP,
   CORES,

@@ -14,6 +14,7 @@ import {
   writePoint,
 } from '../../../../broker/bucket/points/restore-point.ts'
 import { alterGroupOffsets, listGroupOffsets } from '../../../../client/admin/groups.ts'
+import { alterShareGroupOffsets } from '../../../../client/admin/share-groups.ts'
 import { newPrivateKey, publicKeyOf } from '../../../../common/security/age.ts'
 import { refuseMoving } from '../../../../provision/cluster/bucket-guards.ts'
 import { answer } from '../../../../provision/on-host/bucket-requests.ts'
@@ -28,6 +29,7 @@ import { takeBack } from '../../../../provision/recovery/bucket/take-back.ts'
 import { sealedText } from '../../../../provision/secrets/secrets-file.ts'
 import { EARLIEST, EARLIEST_LOCAL, Scene, TIERED } from '../../../broker/bucket/tier/scene.ts'
 import { MemoryBucket, reliably } from '../../../support/memory-bucket.ts'
+import { Queue, valuesOf } from '../../../support/queue.ts'
 import { RestoreScene } from '../../../support/restore-scene.ts'
 import { tempFolder } from '../../../support/temp-folder.ts'
 import { TransactionalProducer } from '../../../support/transactional-producer.ts'
@@ -634,3 +636,31 @@ clusterTest('a restore gives no id again, also if the backup has never seen a sc
   const registry = await startTestRegistry(next.brokers.address(1), { topic: '_schemas' })
   expect(await registry.register('s', fixed(1)).finally(() => void registry.stop())).toBeGreaterThan(100_000)
 })
+
+clusterTest(
+  'a share group keeps its place through the restore of its topic, and of the cluster',
+  {},
+  async (old) => {
+    const queue = new Queue(old.admin, 't')
+    await queue.configure({ 'share.auto.offset.reset': 'earliest' })
+    await old.t.write(['a', 'b', 'c', 'd'])
+    await queue.take(1)
+    const atMs = await old.point()
+    await queue.take(1)
+    for (const [request, next] of [
+      [T, 'c'],
+      [{ ...T, atMs }, 'b'],
+    ] as const) {
+      await old.client.deleteTopic('t')
+      expect((await restoreTopic(old.site, request, YES)).json).toMatchObject({ ok: true, groups: ['t'] })
+      expect(valuesOf(await queue.take(1))).toEqual([next])
+    }
+    await alterShareGroupOffsets(old.admin, 'ahead', [{ ...T, partition: 0, startOffset: 9 }])
+    await old.dieAfter(await old.point())
+    const next = old.other()
+    expect((await restoreCluster(next.site, YES)).lowered).toEqual([
+      { group: 'ahead', ...T, partition: 0, from: 9, to: 4 },
+    ])
+    expect(valuesOf(await new Queue((await next.start()).admin, 't').take(2))).toEqual(['c', 'd'])
+  },
+)

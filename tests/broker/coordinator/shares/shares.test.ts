@@ -1,0 +1,301 @@
+/** Share groups on a whole broker, beside its other features. tests/differential has the protocol's edge cases. */
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { alterQuotas } from '../../../../client/admin/quotas.ts'
+import { deleteRecords } from '../../../../client/admin/records.ts'
+import { alterShareGroupOffsets, listShareGroupOffsets } from '../../../../client/admin/share-groups.ts'
+import { Cluster } from '../../../../client/cluster.ts'
+import { Produce } from '../../../../common/protocol/apis/produce.ts'
+import { ShareFetch } from '../../../../common/protocol/apis/share-fetch.ts'
+import { errorName } from '../../../../common/protocol/errors.ts'
+import { encodeBatch } from '../../../../common/protocol/record-codec.ts'
+import { InProcessCluster } from '../../../support/in-process-cluster.ts'
+import { logBytes } from '../../../support/log-bytes.ts'
+import { configure, Queue, valuesOf } from '../../../support/queue.ts'
+import { tempFolder } from '../../../support/temp-folder.ts'
+import { TestClient } from '../../../support/test-client.ts'
+import { waitUntil } from '../../../support/wait-until.ts'
+import { WireClient } from '../../../support/wire-client.ts'
+
+const newPath = tempFolder()
+const keys = newPath('keys')
+const brokers = new InProcessCluster(newPath('cluster'), {
+  'offsets.topic.num.partitions': '1',
+  'offsets.topic.replication.factor': '1',
+  'group.share.min.record.lock.duration.ms': '1000',
+  'group.share.max.share.sessions': '3',
+  'encryption.keys.dir': keys,
+  'log.cleaner.backoff.ms': '50',
+})
+const EARLIEST = { 'share.auto.offset.reset': 'earliest' }
+const LETTERS = { 'errors.deadletterqueue.group.enable': 'true' }
+const KEYED = { 'encryption.key': 'main' }
+const reject = () => 'reject' as const
+const sockets: TestClient[] = []
+let client: WireClient
+let admin: Cluster
+
+beforeAll(async () => {
+  mkdirSync(keys)
+  writeFileSync(`${keys}/main.key`, randomBytes(32).toString('base64'))
+  await brokers.start(1)
+  client = new WireClient([brokers.address(1)])
+  admin = new Cluster({ bootstrap: [brokers.address(1)] })
+})
+afterEach(() => sockets.splice(0).forEach((socket) => socket.close()))
+afterAll(async () => {
+  admin.close()
+  await Promise.all([client.close(), brokers.stop()])
+})
+
+async function createTopic(name: string, configs: Record<string, string> = {}): Promise<void> {
+  await client.createTopic(name, { replicationFactor: 1, configs })
+  await client.waitUntilServed(name)
+}
+
+async function queueOf(
+  values: string[],
+  settings: Record<string, unknown> = EARLIEST,
+  configs = {},
+  queue = new Queue(admin),
+): Promise<Queue> {
+  await createTopic(queue.name, configs)
+  await queue.configure(settings)
+  if (values.length > 0) await client.write(queue.name, 0, values)
+  return queue
+}
+
+async function produce(
+  name: string,
+  records: readonly { key?: string; value: string; timestamp?: number }[],
+): Promise<void> {
+  const batch = encodeBatch(
+    records.map(({ key = 'key', value, timestamp = Date.now() }) => ({
+      timestamp,
+      key: Buffer.from(key),
+      value: Buffer.from(value),
+    })),
+  )
+  await client.sendToAny(Produce, 9, {
+    acks: -1,
+    timeoutMs: 20_000,
+    topicData: [{ name, partitionData: [{ index: 0, records: batch }] }],
+  })
+}
+
+/** Opens a session on a connection of its own, without any client's renewals and goodbyes. */
+async function openSession({ name }: Queue, memberId: string, maxWaitMs = 5000) {
+  const socket = await TestClient.connect(brokers.address(1))
+  sockets.push(socket)
+  const { topicId } = (await admin.metadata([name])).topics[0]!
+  const topics = [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches: [] }] }]
+  const limits = { maxWaitMs, minBytes: 1, maxRecords: 10, batchSize: 10 }
+  const response = await socket.request(ShareFetch, 2, {
+    groupId: name,
+    memberId,
+    shareSessionEpoch: 0,
+    ...limits,
+    topics,
+    forgottenTopicsData: [],
+  })
+  return { socket, ...response, ...response.responses[0]?.partitions[0] }
+}
+
+const startAt = ({ name }: Queue, startOffset: number) =>
+  alterShareGroupOffsets(admin, name, [{ topic: name, partition: 0, startOffset }])
+const withLetters = (topic: string) => ({
+  ...EARLIEST,
+  'errors.deadletterqueue.topic.name': topic,
+  'errors.deadletterqueue.copy.record.enable': true,
+})
+
+describe('a group begins', () => {
+  test('at the end by default', async () => {
+    const queue = await queueOf(['old'], {})
+    const taken = queue.take(1)
+    await queue.shows({ startOffset: 1, lag: 0 })
+    await client.write(queue.name, 0, ['new'])
+    expect(valuesOf(await taken)).toEqual(['new'])
+  })
+
+  test('by a duration', async () => {
+    const queue = await queueOf([], { 'share.auto.offset.reset': 'by_duration:PT1H' })
+    await produce(queue.name, [{ value: 'old', timestamp: Date.now() - 7_200_000 }, { value: 'recent' }])
+    expect(valuesOf(await queue.take(1))).toEqual(['recent'])
+  })
+
+  test('again after a reset, while the leader still has its state', async () => {
+    const queue = await queueOf(['a', 'b'])
+    await queue.take(2)
+    await startAt(queue, 1)
+    expect(await queue.take(1)).toMatchObject([{ offset: 1, deliveryCount: 1 }])
+  })
+
+  test('at the end of the log if it was reset beyond', async () => {
+    const queue = await queueOf(['a'])
+    await startAt(queue, 100)
+    const taken = queue.take(1)
+    await queue.shows({ startOffset: 1 })
+    await client.write(queue.name, 0, ['b'])
+    expect(valuesOf(await taken)).toEqual(['b'])
+  })
+
+  test('anew in a topic that was made again', async () => {
+    const queue = await queueOf(['a', 'b'])
+    await queue.take(2)
+    await client.deleteTopic(queue.name)
+    expect(await listShareGroupOffsets(admin, queue.name)).toEqual([])
+    await queueOf(['c'], EARLIEST, {}, queue)
+    expect(valuesOf(await queue.take(1))).toEqual(['c'])
+  })
+})
+
+describe('a record comes again', () => {
+  test('when its lock expires', async () => {
+    const queue = await queueOf(['a'], { 'share.record.lock.duration.ms': 1000 })
+    await startAt(queue, 0)
+    await openSession(queue, 'hangs')
+    expect(await queue.take(1)).toMatchObject([{ deliveryCount: 2 }])
+  })
+
+  test('at once when the connection of its member ends, whatever the back-off', async () => {
+    const queue = await queueOf(['a'], {
+      'share.retry.backoff.ms': 60_000,
+      'share.record.lock.duration.ms': 60_000,
+    })
+    await startAt(queue, 0)
+    ;(await openSession(queue, 'dies')).socket.close()
+    expect(await queue.take(1)).toMatchObject([{ deliveryCount: 2 }])
+  })
+
+  test('after its back-off, and holds back what is beyond the window until then', async () => {
+    const values = Array.from({ length: 101 }, (_, index) => String(index))
+    const queue = await queueOf(values, {
+      ...EARLIEST,
+      'share.retry.backoff.ms': 60_000,
+      'share.partition.max.record.locks': 100,
+    })
+    await queue.take(100, (value) => (value === '0' ? 'release' : 'accept'))
+    await queue.shows({ startOffset: 0, lag: 2, failedDeliveries: 1, isWindowFull: true })
+    expect((await openSession(queue, 'next', 100)).acquiredRecords).toEqual([])
+  })
+
+  test('after a restart only if it is unfinished, with its delivery count', async () => {
+    const queue = await queueOf(['fails', 'works', 'waits'])
+    await queue.take(2, (value) => (value === 'fails' ? 'release' : 'accept'))
+    await brokers.stop(1)
+    await brokers.start(1)
+    expect(await queue.take(2)).toMatchObject([
+      { offset: 0, deliveryCount: 2 },
+      { offset: 2, deliveryCount: 1 },
+    ])
+    await queue.shows({ startOffset: 3, lag: 0 })
+  })
+})
+
+test('a group passes over what compaction has removed', async () => {
+  const queue = await queueOf([], EARLIEST, {
+    'cleanup.policy': 'compact',
+    'min.cleanable.dirty.ratio': '0',
+    'segment.ms': '1',
+  })
+  const write = (at: number, ...names: string[]) =>
+    produce(
+      queue.name,
+      names.map((key) => ({ key, value: `${key}${at}`, timestamp: Date.now() + at * 10 })),
+    )
+  await write(1, 'a')
+  await write(2, 'a', 'b', 'c')
+  await write(3, 'a', 'c')
+  await write(4, 'd')
+  await waitUntil(async () => (await client.readAll(queue.name, 0)).length === 4, 'the log is compacted')
+  expect(valuesOf(await queue.take(4))).toEqual(['b2', 'a3', 'c3', 'd4'])
+  await queue.shows({ startOffset: 7, lag: 0, expired: 0 })
+})
+
+test('records that were deleted before the group had them are counted', async () => {
+  const queue = await queueOf(['a', 'b', 'c', 'd'])
+  await queue.take(1)
+  await deleteRecords(admin, [{ topic: queue.name, partition: 0, offset: 3 }])
+  expect(valuesOf(await queue.take(1))).toEqual(['d'])
+  await queue.shows({ startOffset: 4, expired: 2 })
+})
+
+describe('a rejected record', () => {
+  test('is counted as discarded without a dead-letter topic', async () => {
+    const queue = await queueOf(['a'])
+    await queue.take(1, reject)
+    await queue.shows({ lag: 0, discarded: 1, deadLetters: 0 })
+  })
+
+  test('stays in the queue until its dead letter can be written, also through a restart', async () => {
+    const queue = await queueOf(['a'], withLetters('dlq.late'))
+    await queue.take(1, reject)
+    await queue.shows({ lag: 1, pendingDeadLetters: 1, deadLetterError: 'the topic dlq.late does not exist' })
+    await createTopic('dlq.late')
+    await queue.shows({
+      lag: 1,
+      deadLetterError: 'the topic dlq.late does not have errors.deadletterqueue.group.enable=true',
+    })
+    await brokers.stop(1)
+    await brokers.start(1)
+    await configure(admin, 'topic', 'dlq.late', LETTERS)
+    await client.write(queue.name, 0, ['b'])
+    expect(valuesOf(await queue.take(1))).toEqual(['b'])
+    await queue.shows({ lag: 0, deadLetters: 1, deadLetterError: null })
+    expect(await client.readAll('dlq.late', 0)).toEqual(['a'])
+  })
+
+  test('is not written to the topic that it comes from', async () => {
+    const queue = await queueOf(['a'], withLetters('dlq.loop'), LETTERS, new Queue(admin, 'dlq.loop'))
+    await queue.take(1, reject)
+    await queue.shows({
+      lag: 1,
+      deadLetterError: 'the group reads dlq.loop itself, so each dead letter would come back to it',
+    })
+  })
+
+  test('gets a dead letter without a copy if it is too large', async () => {
+    await createTopic('dlq.small', { ...LETTERS, 'max.message.bytes': '1000' })
+    const queue = await queueOf(['x'.repeat(2000), 'small'], withLetters('dlq.small'))
+    await queue.take(2, reject)
+    await queue.shows({ lag: 0, deadLetters: 2 })
+    expect((await client.readAll('dlq.small', 0)).map(({ length }) => length > 1000)).toEqual([false, false])
+    expect(logBytes(brokers.logDir(1), 'dlq.small', 0).includes('small')).toBe(true)
+  })
+
+  test.each([
+    ['dlq.keyed', KEYED, true],
+    ['dlq.plain', {}, false],
+  ])('of a topic with a key never reaches a disk unencrypted, in %s', async (topic, configs, isCopied) => {
+    await createTopic(topic, { ...LETTERS, ...configs })
+    const queue = await queueOf(['card number'], withLetters(topic), KEYED)
+    expect(valuesOf(await queue.take(1, reject))).toEqual(['card number'])
+    await queue.shows({ deadLetters: 1 })
+    expect((await client.readAll(topic, 0))[0] === 'card number').toBe(isCopied)
+    expect(logBytes(brokers.logDir(1), topic, 0).includes('card number')).toBe(false)
+  })
+})
+
+test('a session beyond the limit is refused until another one ends', async () => {
+  const queue = await queueOf([])
+  await startAt(queue, 0)
+  const open = async (memberId: string) => errorName((await openSession(queue, memberId, 0)).errorCode)
+  for (const memberId of ['a', 'b', 'c'])
+    await waitUntil(async () => (await open(memberId)) === 'NONE', 'a session opens')
+  expect(await open('d')).toBe('SHARE_SESSION_LIMIT_REACHED')
+  sockets.forEach((socket) => socket.close())
+  await waitUntil(async () => (await open('d')) === 'NONE', 'the session opens')
+})
+
+test('a member beyond its quota pauses, and that does not count as a delivery', async () => {
+  const queue = await queueOf(['x'.repeat(50_000)])
+  await startAt(queue, 0)
+  await client.write(queue.name, 0, ['y'.repeat(50_000)])
+  await alterQuotas(admin, { 'client-id': null }, { consumer_byte_rate: 100 })
+  expect((await openSession(queue, 'first')).acquiredRecords).toMatchObject([{ lastOffset: 0 }])
+  const { throttleTimeMs, acquiredRecords } = await openSession(queue, 'second')
+  expect([throttleTimeMs > 0, acquiredRecords]).toEqual([true, []])
+  await alterQuotas(admin, { 'client-id': null }, { consumer_byte_rate: null })
+  expect(await queue.take(1)).toMatchObject([{ offset: 1, deliveryCount: 1 }])
+})
