@@ -7691,6 +7691,7 @@ var Batches = class {
   #readers;
   #limits;
   #maxBytes;
+  /** By the name of the partition. */
   #waits = /* @__PURE__ */ new Map();
   constructor(readers, { maxBufferedBytes }, limits) {
     this.#readers = readers;
@@ -7708,13 +7709,13 @@ var Batches = class {
     return batch;
   }
   close() {
-    for (const reader of this.#waits.keys()) this.#endWait(reader);
+    for (const { reader } of this.#waits.values()) this.#endWait(reader);
   }
   /** Returns false if the batch may wait no longer. */
   #holdBack(batch) {
     const { reader, records } = batch;
-    const known = this.#waits.get(reader);
-    const wait = known?.version === reader.version ? known : this.#beginWait(reader);
+    const known = this.#waits.get(reader.name);
+    const wait = known?.reader === reader && known.version === reader.version ? known : this.#beginWait(reader);
     if (wait.isOver || this.#readers.hasFailed(reader)) return false;
     for (; wait.count < records.length; wait.count++) {
       records[wait.count] = copyOf(records[wait.count]);
@@ -7729,15 +7730,14 @@ var Batches = class {
     const timer = setTimeout(() => {
       wait.isOver = true;
       if (this.#readers.find(reader) === reader) this.#readers.prefer(reader);
-      else this.#waits.delete(reader);
     }, this.#limits.maxWaitMs);
-    const wait = { version: reader.version, timer, isOver: false, count: 0, sizeBytes: 0 };
-    this.#waits.set(reader, wait);
+    const wait = { reader, version: reader.version, timer, isOver: false, count: 0, sizeBytes: 0 };
+    this.#waits.set(reader.name, wait);
     return wait;
   }
   #endWait(reader) {
-    clearTimeout(this.#waits.get(reader)?.timer);
-    this.#waits.delete(reader);
+    clearTimeout(this.#waits.get(reader.name)?.timer);
+    this.#waits.delete(reader.name);
   }
 };
 

@@ -11,7 +11,8 @@ export interface BatchLimits {
 }
 
 interface Wait {
-  /** The reader's version. With another one, it has dropped the records. */
+  /** With another reader or version, the records are dropped. */
+  readonly reader: PartitionReader
   readonly version: number
   readonly timer: NodeJS.Timeout
   isOver: boolean
@@ -23,7 +24,8 @@ export class Batches {
   readonly #readers: Readers
   readonly #limits: BatchLimits
   readonly #maxBytes: number
-  readonly #waits = new Map<PartitionReader, Wait>()
+  /** By the name of the partition. */
+  readonly #waits = new Map<string, Wait>()
 
   constructor(readers: Readers, { maxBufferedBytes }: ConsumerSettings, limits: BatchLimits) {
     this.#readers = readers
@@ -43,14 +45,15 @@ export class Batches {
   }
 
   close(): void {
-    for (const reader of this.#waits.keys()) this.#endWait(reader)
+    for (const { reader } of this.#waits.values()) this.#endWait(reader)
   }
 
   /** Returns false if the batch may wait no longer. */
   #holdBack(batch: Batch): boolean {
     const { reader, records } = batch
-    const known = this.#waits.get(reader)
-    const wait = known?.version === reader.version ? known : this.#beginWait(reader)
+    const known = this.#waits.get(reader.name)
+    const wait =
+      known?.reader === reader && known.version === reader.version ? known : this.#beginWait(reader)
     if (wait.isOver || this.#readers.hasFailed(reader)) return false
     for (; wait.count < records.length; wait.count++) {
       // A waiting record must not keep its whole response in memory.
@@ -67,15 +70,14 @@ export class Batches {
     const timer = setTimeout(() => {
       wait.isOver = true
       if (this.#readers.find(reader) === reader) this.#readers.prefer(reader)
-      else this.#waits.delete(reader)
     }, this.#limits.maxWaitMs)
-    const wait: Wait = { version: reader.version, timer, isOver: false, count: 0, sizeBytes: 0 }
-    this.#waits.set(reader, wait)
+    const wait: Wait = { reader, version: reader.version, timer, isOver: false, count: 0, sizeBytes: 0 }
+    this.#waits.set(reader.name, wait)
     return wait
   }
 
   #endWait(reader: PartitionReader): void {
-    clearTimeout(this.#waits.get(reader)?.timer)
-    this.#waits.delete(reader)
+    clearTimeout(this.#waits.get(reader.name)?.timer)
+    this.#waits.delete(reader.name)
   }
 }

@@ -1,4 +1,6 @@
 /** `run` and `runBatch` with several calls of the handler at a time. */
+import { setTimeout as sleep } from 'node:timers/promises'
+
 import { type ConsumedRecord, type ConsumerOptions, Producer } from '../../../client/api.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { numbers } from '../producer/scene.ts'
@@ -143,11 +145,11 @@ test('a rebalance waits for every running call', async () => {
 
 test('maxPollIntervalMs follows the oldest call, although other calls end all the time', async () => {
   const { topic, consumer, gate, handler } = await start({ maxPollIntervalMs: 1000 })
-  const running = consumer.run(
-    (record) => (record.partition === 0 ? handler(record) : scene.wire.write(topic, 1, ['one more'])),
-    { concurrency: 2 },
-  )
-  await waitUntil(() => scene.warnings.length > 0, 'the member leaves')
+  await scene.wire.write(topic, 1, numbers(100))
+  const running = consumer.run((record) => (record.partition === 0 ? handler(record) : sleep(610)), {
+    concurrency: 2,
+  })
+  await waitUntil(() => scene.warnings.length > 0, 'the member leaves', 10_000)
   expect(scene.warnings[0]).toMatch(new RegExp(`^Leaving group.*still has offset 2 of ${topic}-0`))
   gate.resolve()
   await Promise.all([consumer.close(), running])

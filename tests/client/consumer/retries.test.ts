@@ -1,6 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { alterConfigs, type ConsumedRecord, type ConsumerOptions, Producer } from '../../../client/api.ts'
+import {
+  alterConfigs,
+  type ConsumedRecord,
+  type ConsumerOptions,
+  type HandlerRetryOptions,
+  type Header,
+  Producer,
+  type RecordHeader,
+} from '../../../client/api.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { valuesOf } from '../producer/read-back.ts'
 import { numbers } from '../producer/scene.ts'
@@ -38,12 +46,13 @@ async function letterIn(topic: string): Promise<string[]> {
   const reader = scene.consumer()
   reader.assign([{ topic, partition: 0 }])
   const { value, headers } = (await take(reader, 1))[0]!
-  return [String(value), ...headers.map((one) => `${one.key}=${String(one.value)}`)]
+  return [String(value), ...headers.map((one: RecordHeader) => `${one.key}=${String(one.value)}`)]
 }
 
 test('a record is retried in its order, and then becomes a dead letter', async () => {
   const { topic, deadLetter, consumer, seen, handler, sees, committed } = await start()
-  const running = consumer.run(handler, { retry: { retries: 3, backoffMs: 2, maxBackoffMs: 5 }, deadLetter })
+  const retry: HandlerRetryOptions = { retries: 3, backoffMs: 2, maxBackoffMs: 5 }
+  const running = consumer.run(handler, { retry, deadLetter })
   await sees('last')
   await Promise.all([consumer.close(), running])
   expect([seen.join(), await committed()]).toEqual(['first,bad,bad,bad,bad,last', 3])
@@ -234,7 +243,11 @@ test('a failure of onFailure is only a warning', async () => {
 test('a replayed letter gets the facts of its last failure only', async () => {
   const [topic, deadLetter] = [await scene.topic([]), await scene.topic([])]
   const producer = new Producer(scene.cluster)
-  await producer.send({ topic, value: 'x', headers: { own: 'kept', '__streams.errors.message': 'old' } })
+  const headers: Header[] = [
+    { key: 'own', value: 'kept' },
+    { key: '__streams.errors.message', value: 'old' },
+  ]
+  await producer.send({ topic, value: 'x', headers })
   await producer.close()
   const consumer = scene.consumer({ groupId: topic })
   consumer.subscribe(topic)
