@@ -1,6 +1,6 @@
 /** What the tools that read records share. */
 import type { Cluster } from '../client/cluster.ts'
-import { Consumer, consumerOptionsOf } from '../client/consumer/consumer.ts'
+import { type ConsumedRecord, Consumer, consumerOptionsOf } from '../client/consumer/consumer.ts'
 import { NoPositionError } from '../client/consumer/start-offsets.ts'
 import type { ClientProperties } from '../client/properties.ts'
 import type { Pairs } from './connect.ts'
@@ -31,9 +31,42 @@ export const NEW_CONSUMER_OPTION = {
 export const CLOSE_TIMEOUT_MS = 10_000
 
 /** The settings in the file of `--consumer.config`. */
-export async function consumerConfigOf(given: Given): Promise<Pairs> {
-  const file = given.text('consumer.config')
+export async function consumerConfigOf(given: Given, option = 'consumer.config'): Promise<Pairs> {
+  const file = given.text(option)
   return file === undefined ? [] : readProperties(file)
+}
+
+/** Throws a UsageError if an option is given under its deprecated name and under its present one. */
+export function checkRenamed(given: Given, renamed: readonly (readonly [string, string])[]): void {
+  for (const [former, present] of renamed)
+    if (given.has(former) && given.has(present))
+      throw new UsageError(`Options --${former} and --${present} cannot be specified together.`)
+}
+
+/** Kafka's console consumers print this on stdout since 4.2, where older scripts take it for a record. */
+export function warnOfRenamed(
+  given: Given,
+  terminal: Terminal,
+  renamed: readonly (readonly [string, string])[],
+): void {
+  for (const [former, present] of renamed.filter(([name]) => given.has(name)))
+    terminal.err(
+      `Option --${former} is deprecated and will be removed in a future version. Use --${present} instead.`,
+    )
+}
+
+/** Returns the group that some of `sources` name. `fileOption` is the deprecated name of --command-config. */
+export function agreedGroup(
+  sources: readonly (string | undefined)[],
+  fileOption: string,
+): string | undefined {
+  const groups = [...new Set(sources)].filter((group) => group !== undefined)
+  if (groups.length > 1)
+    throw new UsageError(
+      "The group ids provided in different places (directly using '--group', via '--consumer-property', or via " +
+        `'--${fileOption}') do not match. Detected group ids: ${groups.map((group) => `'${group}'`).join(', ')}`,
+    )
+  return groups[0]
 }
 
 /** Returns the one of two options that is given. */
@@ -70,6 +103,21 @@ export async function closeConsumer(consumer: Consumer, terminal: Terminal): Pro
   await consumer
     .close({ timeoutMs: CLOSE_TIMEOUT_MS, commit: true })
     .catch((error: Error) => terminal.log('WARN', error.message))
+}
+
+/** A line of the verifiable consumers. */
+export function event(name: string, fields: object = {}): string {
+  return JSON.stringify({ timestamp: Date.now(), name, ...fields })
+}
+
+export function recordEvent({ key, value, topic, partition, offset }: ConsumedRecord): string {
+  return event('record_data', {
+    key: key && String(key),
+    value: value && String(value),
+    topic,
+    partition,
+    offset,
+  })
 }
 
 const POSITION_EXCEPTIONS = {

@@ -1,7 +1,6 @@
 /** The names of Kafka's scripts: the tools that brokerkit has, and the reason for each one that it lacks. */
 import { readdirSync } from 'node:fs'
 
-const NO_SHARE_GROUPS = 'its brokers have no share groups. Use a consumer group.'
 const NO_MIRRORING =
   "it has no MirrorMaker. To copy another Kafka into this cluster, type: brokerkit mirror --help. For the other direction, use Apache Kafka's connect-mirror-maker."
 
@@ -9,7 +8,6 @@ export const ABSENT_TOOLS: Readonly<Record<string, string>> = {
   'connect-mirror-maker': NO_MIRRORING,
   'connect-plugin-path':
     'its workers load no jars. To list the plugins of a worker, type: curl localhost:8083/connector-plugins',
-  'kafka-console-share-consumer': NO_SHARE_GROUPS,
   'kafka-jmx': 'its brokers have no JVM. Set metrics.listener, and read their metrics over HTTP.',
   'kafka-metadata-shell':
     'its brokers have no KRaft log. To look at the metadata, type: zookeeper-shell HOST:2181',
@@ -18,11 +16,8 @@ export const ABSENT_TOOLS: Readonly<Record<string, string>> = {
     'Kafka has deprecated it. To find replicas that are behind, type: kafka-topics --describe --under-replicated-partitions',
   'kafka-run-class':
     "it has no JVM. It runs only the classes of Kafka's tools, such as kafka.tools.GetOffsetShell, and the WordCountDemo of Streams.",
-  'kafka-share-consumer-perf-test': NO_SHARE_GROUPS,
-  'kafka-share-groups': NO_SHARE_GROUPS,
   'kafka-streams-groups':
     'its brokers have no streams groups. Streams applications use consumer groups here: kafka-consumer-groups',
-  'kafka-verifiable-share-consumer': NO_SHARE_GROUPS,
   trogdor: "it lacks Kafka's test framework. To make load, type: kafka-producer-perf-test",
   'zookeeper-security-migration': 'its brokers use no ZooKeeper.',
 }
@@ -33,12 +28,15 @@ const TOOLS_BY_CLASS: ReadonlyMap<string | undefined, string> = new Map([
   ['ConfigCommand', 'kafka-configs'],
   ['ConsoleConsumer', 'kafka-console-consumer'],
   ['ConsoleProducer', 'kafka-console-producer'],
+  ['ConsoleShareConsumer', 'kafka-console-share-consumer'],
   ['ConsumerGroupCommand', 'kafka-consumer-groups'],
   ['ConsumerPerformance', 'kafka-consumer-perf-test'],
   ['DumpLogSegments', 'kafka-dump-log'],
   ['EndToEndLatency', 'kafka-e2e-latency'],
   ['GetOffsetShell', 'kafka-get-offsets'],
   ['ProducerPerformance', 'kafka-producer-perf-test'],
+  ['ShareConsumerPerformance', 'kafka-share-consumer-perf-test'],
+  ['ShareGroupCommand', 'kafka-share-groups'],
   ['StreamsResetter', 'kafka-streams-application-reset'],
   ['TopicCommand', 'kafka-topics'],
 ])

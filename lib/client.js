@@ -8675,7 +8675,9 @@ function describeGroup(cluster, groupId, options = {}) {
     const group = await describeConsumerProtocol(coordinator, groupId).catch((error) => {
       const name = error instanceof KafkaError ? error.error : void 0;
       if (name !== "GROUP_ID_NOT_FOUND" && name !== "UNSUPPORTED_VERSION") throw error;
-      return describeClassic(coordinator, groupId);
+      return describeClassic(coordinator, groupId).catch((second) => {
+        throw second instanceof KafkaError && second.error === name ? error : second;
+      });
     });
     return { ...group, coordinator: { nodeId: await nodeIdOf(cluster, coordinator), ...coordinator.address } };
   });

@@ -128,7 +128,7 @@ var import_node_module = __toESM(require_node_module(), 1);
 var import_node_os = __toESM(require_node_os(), 1);
 var import_node_path = __toESM(require_node_path(), 1);
 var PASSED_ON = ["PATH", "LD_LIBRARY_PATH", "HOME", "XDG_CACHE_HOME", "LOCALAPPDATA"];
-var NO_BROKER = "brokerkit/testing needs the broker, which is only in the whole package. It is not in the tarball of the libraries, or in a bundle. In a checkout of brokerkit, type `npm run package`. Then, in your project: npm install path/to/brokerkit-VERSION.tgz";
+var NO_BROKER = "brokerkit/testing needs the broker, which is only in the whole package. It is not in the tarball of the libraries, or in a bundle. In a checkout of brokerkit, type `npm run package`. Then, in your project: npm install --save-dev brokerkit-full@file:path/to/brokerkit-VERSION.tgz, and import from brokerkit-full/testing.";
 var KeeperLink = class {
   #folder = import_node_path.default.resolve(import_node_os.default.tmpdir(), `brokerkit-testing-${(0, import_node_crypto.randomUUID)()}`);
   #keeper = spawnKeeper(this.#folder);
@@ -208,12 +208,13 @@ var import_node_util = __toESM(require_node_util(), 1);
 var OWN_OPTION = { startBroker: "port", startCluster: "brokers" };
 var MAX_BROKERS = 16;
 function planOf(caller, options) {
-  const known = [OWN_OPTION[caller], "settings", "topics", "schemas"];
+  const known = [OWN_OPTION[caller], "settings", "topics", "groups", "schemas"];
   const {
     brokers,
     port,
     settings,
     topics = [],
+    groups = {},
     schemas = false
   } = fieldsOf(`The argument of ${caller}`, options, known);
   if (!Array.isArray(topics)) refuse("topics", topics, "a list, such as ['orders']");
@@ -223,7 +224,13 @@ function planOf(caller, options) {
     brokers: wholeNumber("brokers", brokers, 1, MAX_BROKERS) ?? (caller === "startBroker" ? 1 : 3),
     port: wholeNumber("port", port, 0, 65535) ?? 0,
     settings: propertiesOf("settings", settings),
-    topics: Array.from(topics, (topic, index) => topicOf(`topics[${index}]`, topic))
+    topics: Array.from(topics, (topic, index) => topicOf(`topics[${index}]`, topic)),
+    groups: Object.fromEntries(
+      Object.entries(objectOf("groups", groups)).map(([id, own]) => [
+        id,
+        propertiesOf(`groups['${id}']`, own)
+      ])
+    )
   };
 }
 function checkPartition(topic, partition) {

@@ -19,6 +19,8 @@ export interface TestOptions {
   readonly settings?: Settings | undefined
   /** Topics that exist from the start. */
   readonly topics?: readonly (string | TestTopic)[] | undefined
+  /** The settings of groups by their ids, such as `{ mail: { 'share.auto.offset.reset': 'earliest' } }`. */
+  readonly groups?: Readonly<Record<string, Settings>> | undefined
   /** Also starts a schema registry with Confluent's API, at `schemaRegistryUrl`. */
   readonly schemas?: boolean | undefined
 }

@@ -14,7 +14,7 @@ const PASSED_ON = ['PATH', 'LD_LIBRARY_PATH', 'HOME', 'XDG_CACHE_HOME', 'LOCALAP
 
 const NO_BROKER =
   'brokerkit/testing needs the broker, which is only in the whole package. It is not in the tarball of the libraries, or in a bundle. ' +
-  'In a checkout of brokerkit, type `npm run package`. Then, in your project: npm install path/to/brokerkit-VERSION.tgz'
+  'In a checkout of brokerkit, type `npm run package`. Then, in your project: npm install --save-dev brokerkit-full@file:path/to/brokerkit-VERSION.tgz, and import from brokerkit-full/testing.'
 
 export class KeeperLink {
   readonly #folder = path.resolve(os.tmpdir(), `brokerkit-testing-${randomUUID()}`)

@@ -15,6 +15,7 @@ export interface Plan {
   readonly port: number
   readonly settings: Properties
   readonly topics: readonly PlannedTopic[]
+  readonly groups: Readonly<Record<string, Properties>>
   readonly schemas: boolean
 }
 

@@ -7,12 +7,13 @@ const OWN_OPTION = { startBroker: 'port', startCluster: 'brokers' }
 const MAX_BROKERS = 16
 
 export function planOf(caller: keyof typeof OWN_OPTION, options: unknown): Plan {
-  const known = [OWN_OPTION[caller], 'settings', 'topics', 'schemas']
+  const known = [OWN_OPTION[caller], 'settings', 'topics', 'groups', 'schemas']
   const {
     brokers,
     port,
     settings,
     topics = [],
+    groups = {},
     schemas = false,
   } = fieldsOf(`The argument of ${caller}`, options, known)
   if (!Array.isArray(topics)) refuse('topics', topics, "a list, such as ['orders']")
@@ -23,6 +24,12 @@ export function planOf(caller: keyof typeof OWN_OPTION, options: unknown): Plan 
     port: wholeNumber('port', port, 0, 65_535) ?? 0,
     settings: propertiesOf('settings', settings),
     topics: Array.from(topics, (topic, index) => topicOf(`topics[${index}]`, topic)),
+    groups: Object.fromEntries(
+      Object.entries(objectOf('groups', groups)).map(([id, own]) => [
+        id,
+        propertiesOf(`groups['${id}']`, own),
+      ]),
+    ),
   }
 }
 

@@ -1,12 +1,9 @@
 /** kafka-consumer-groups: lists, describes and deletes consumer groups, and resets and deletes their offsets. */
-import { KafkaError } from '../../common/protocol/errors.ts'
-import { clientProperties, connect, wantsJson } from '../connect.ts'
-import { exceptionOf, messageOf, ToolError, UsageError } from '../failures.ts'
-import { INT32 } from '../options.ts'
+import { wantsJson } from '../connect.ts'
 import { regexProblem } from '../patterns.ts'
 import { defineTool } from '../tool.ts'
 import { actionOf, OPTIONS } from './kafka-consumer-groups/options.ts'
-import { carried, type Session } from './kafka-consumer-groups/session.ts'
+import { inSession, type Session } from './kafka-consumer-groups/session.ts'
 
 const ACTIONS = {
   list: async () => (await import('./kafka-consumer-groups/list.ts')).list,
@@ -38,28 +35,7 @@ export const tool = defineTool({
       return json && problem ? 1 : 0
     }
 
-    // Kafka's tool prints errors on stdout and exits with 0. With an option of ours, they go to stderr, and it exits with 1.
     const isStrict = json || given.has('total-lag')
-    let code = 0
-    const complain = (problem: string): void => {
-      if (!isStrict) return terminal.out(`\nError: ${problem}`)
-      terminal.err(`Error: ${problem}`)
-      code = 1
-    }
-    try {
-      const timeoutMs = given.integer('timeout', { ...INT32, min: 1 }) ?? 30_000
-      const overrides = [['default.api.timeout.ms', String(timeoutMs)] as const]
-      const cluster = await connect(given, terminal, await clientProperties(given, terminal, { overrides }))
-      await (
-        await ACTIONS[action]()
-      )({ given, terminal, cluster, json, complain })
-    } catch (thrown) {
-      if (thrown instanceof UsageError) throw thrown
-      const error = thrown instanceof KafkaError ? carried(thrown) : thrown
-      complain(`Executing consumer group command failed due to ${messageOf(error)}`)
-      if (!isStrict) terminal.err(exceptionOf(error))
-      if (error instanceof ToolError && error.advice !== undefined) terminal.err(error.advice)
-    }
-    return code
+    return inSession(given, terminal, { kind: 'consumer', isStrict }, await ACTIONS[action]())
   },
 })

@@ -1,76 +1,21 @@
 /** kafka-consumer-perf-test: measures how fast one consumer reads. */
 import type { Consumer } from '../../client/consumer/consumer.ts'
 import type { ClientProperties } from '../../client/properties.ts'
-import {
-  clientProperties,
-  connect,
-  CONNECTION_OPTIONS,
-  OUTPUT_OPTION,
-  wantsJson,
-  ZOOKEEPER_OPTION,
-} from '../connect.ts'
-import {
-  CONSUMER_CONFIG_OPTION,
-  consumerConfigOf,
-  exactlyOne,
-  NEW_CONSUMER_OPTION,
-  openConsumer,
-  TOPIC_OPTIONS,
-  topicsOf,
-} from '../consume.ts'
-import { messageOf, UsageError } from '../failures.ts'
-import type { Given, OptionTable } from '../options.ts'
-import { formatDate } from '../text/date-format.ts'
+import { clientProperties, connect, wantsJson } from '../connect.ts'
+import { consumerConfigOf, openConsumer, topicsOf } from '../consume.ts'
+import { messageOf } from '../failures.ts'
+import type { Given } from '../options.ts'
 import { metricsTable } from '../text/metrics-table.ts'
 import { defineTool, type Terminal } from '../tool.ts'
+import {
+  deprecations,
+  type Name,
+  OPTIONS,
+  type Plan,
+  planOf,
+  timeoutWarning,
+} from './kafka-consumer-perf-test/options.ts'
 
-const OPTIONS = {
-  ...CONNECTION_OPTIONS,
-  'bootstrap-server': { ...CONNECTION_OPTIONS['bootstrap-server'], formerNames: ['broker-list'] },
-  ...TOPIC_OPTIONS,
-  'num-records': { value: 'COUNT', help: 'End after so many records.' },
-  group: { value: 'GROUP', help: 'The group to join. Default: a new one.' },
-  'from-latest': {
-    help: 'Read only new records, unless the group has an offset. Default: from the oldest record.',
-  },
-  'fetch-size': {
-    value: 'BYTES',
-    help: 'The most that one fetch brings of one partition. Default: 1048576.',
-  },
-  timeout: {
-    value: 'MS',
-    optionalValue: true,
-    help: 'End when no record has come for this long. Default: 10000.',
-  },
-  'command-property': {
-    value: 'KEY=VALUE',
-    help: 'A setting of the consumer. It replaces that of --command-config. May be repeated.',
-  },
-  'show-detailed-stats': { help: 'Print a row for each interval, instead of one row at the end.' },
-  'reporting-interval': { value: 'MS', help: 'The length of that interval. Default: 5000.' },
-  'date-format': {
-    value: 'PATTERN',
-    help: "The form of times, as Java's SimpleDateFormat reads it. Default: yyyy-MM-dd HH:mm:ss:SSS",
-  },
-  'hide-header': { help: 'Leave out the names of the columns.' },
-  'print-metrics': { help: "Print the consumer's metrics at the end." },
-  ...OUTPUT_OPTION,
-  'socket-buffer-size': {
-    value: 'BYTES',
-    help: 'It has no effect. The system fits the buffer to the connection.',
-  },
-  messages: { value: 'COUNT', help: 'The deprecated name of --num-records.' },
-  ...CONSUMER_CONFIG_OPTION,
-  ...ZOOKEEPER_OPTION,
-  ...NEW_CONSUMER_OPTION,
-  threads: { value: 'COUNT', aliases: ['num-fetch-threads'], help: 'For old scripts. It has no effect.' },
-} as const satisfies OptionTable
-type Name = keyof typeof OPTIONS
-
-const RENAMED = [
-  ['messages', 'num-records'],
-  ['consumer.config', 'command-config'],
-] as const
 const COLUMNS =
   'data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec'
 const POLL_MS = 100
@@ -98,13 +43,10 @@ export const tool = defineTool({
     ]
     const say = (line: string): void => (isJson ? terminal.err(line) : terminal.out(line))
     const plan = planOf(given)
-    const date = (timeMs: number): string =>
-      formatDate(given.text('date-format') ?? 'yyyy-MM-dd HH:mm:ss:SSS', timeMs)
-    date(0)
+    const { date } = plan
     const properties = await propertiesOf(given, terminal)
     const consumer = openConsumer(await connect(given, terminal, properties), terminal, properties)
-    for (const [former, present] of RENAMED)
-      if (given.has(former)) say(`Warning: --${former} is deprecated. Use --${present} instead.`)
+    deprecations(given).forEach(say)
     if (!given.has('hide-header') && (isDetailed || !isJson))
       say(`${isDetailed ? 'time, threadId' : 'start.time, end.time'}, ${COLUMNS}`)
 
@@ -112,10 +54,7 @@ export const tool = defineTool({
     const [start, end] = await measure(consumer, topics, plan, stop, (from, to) => {
       if (isDetailed) say(`${date(to.timeMs)}, 0, ${columnsOf(figuresOf(from, to), to)}`)
     })
-    if (end.records < plan.records && !stop.aborted)
-      say(
-        `WARNING: Exiting before consuming the expected number of records: timeout (${plan.timeoutMs} ms) exceeded. You can use the --timeout option to increase the timeout.`,
-      )
+    if (end.records < plan.records && !stop.aborted) say(timeoutWarning(plan))
     const figures = figuresOf(start, end)
     const metrics = given.has('print-metrics') ? metricsOf(consumer, figures) : undefined
     if (isJson) return terminal.json({ ...figures, metrics })
@@ -127,21 +66,6 @@ export const tool = defineTool({
     terminal.err(messageOf(error))
   },
 })
-
-interface Plan {
-  readonly records: number
-  readonly timeoutMs: number
-  readonly intervalMs: number
-}
-
-function planOf(given: Given<Name>): Plan {
-  const records = given.integer(exactlyOne(given, 'messages', 'num-records'))!
-  given.exclude('consumer.config', ['command-config'])
-  given.integer('socket-buffer-size')
-  const intervalMs = given.integer('reporting-interval') ?? 5000
-  if (intervalMs <= 0) throw new UsageError('Reporting interval must be greater than 0.')
-  return { records, intervalMs, timeoutMs: given.text('timeout') ? given.integer('timeout')! : 10_000 }
-}
 
 async function propertiesOf(given: Given<Name>, terminal: Terminal): Promise<ClientProperties> {
   return clientProperties(given, terminal, {

@@ -7,9 +7,11 @@ import {
   closeConsumer,
   CONSUMER_CONFIG_OPTION,
   consumerConfigOf,
+  event,
   openConsumer,
   pollExceptionOf,
   print,
+  recordEvent,
 } from '../consume.ts'
 import { messageOf, UsageError } from '../failures.ts'
 import type { Given, OptionTable } from '../options.ts'
@@ -96,10 +98,6 @@ export const tool = defineTool({
   },
 })
 
-function event(name: string, fields: object = {}): string {
-  return JSON.stringify({ timestamp: Date.now(), name, ...fields })
-}
-
 async function propertiesOf(given: Given<Name>, terminal: Terminal): Promise<ClientProperties> {
   const groupId = given.required('group-id')
   if (given.has('consumer.config') && given.has('command-config'))
@@ -131,15 +129,7 @@ async function account(
   isVerbose: boolean,
   terminal: Terminal,
 ): Promise<void> {
-  const lines = (isVerbose ? records : []).map(({ key, value, topic, partition, offset }) =>
-    event('record_data', {
-      key: key && String(key),
-      value: value && String(value),
-      topic,
-      partition,
-      offset,
-    }),
-  )
+  const lines = isVerbose ? records.map(recordEvent) : []
   const partitions = Array.from(Map.groupBy(records, partitionName).values(), (own) => {
     const { topic, partition, offset } = own[0]!
     return { topic, partition, count: own.length, minOffset: offset, maxOffset: own.at(-1)!.offset }

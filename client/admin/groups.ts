@@ -99,7 +99,10 @@ export function describeGroup(
     const group = await describeConsumerProtocol(coordinator, groupId).catch((error: unknown) => {
       const name = error instanceof KafkaError ? error.error : undefined
       if (name !== 'GROUP_ID_NOT_FOUND' && name !== 'UNSUPPORTED_VERSION') throw error
-      return describeClassic(coordinator, groupId)
+      // As in Java, the first message counts. It says that a share group is not a consumer group.
+      return describeClassic(coordinator, groupId).catch((second: unknown) => {
+        throw second instanceof KafkaError && second.error === name ? error : second
+      })
     })
     return { ...group, coordinator: { nodeId: await nodeIdOf(cluster, coordinator), ...coordinator.address } }
   })

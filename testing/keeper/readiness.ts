@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { parseAddress } from '../../client/address.ts'
+import { alterConfigs } from '../../client/admin/configs.ts'
 import { createTopics } from '../../client/admin/topic-changes.ts'
 import { Cluster, type ClusterMetadata } from '../../client/cluster.ts'
 import type { Connection } from '../../client/connection.ts'
@@ -11,7 +12,7 @@ import { ListOffsets } from '../../common/protocol/apis/list-offsets.ts'
 import { ListTransactions } from '../../common/protocol/apis/list-transactions.ts'
 import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
-import { type PlannedTopic, WAIT_MS } from '../messages.ts'
+import { type Plan, type PlannedTopic, type Properties, WAIT_MS } from '../messages.ts'
 import type { BrokerProcess } from './broker-process.ts'
 
 const PAUSE_MS = 10
@@ -31,9 +32,11 @@ export class Readiness {
     this.#client = new Cluster({ bootstrap, clientId: 'brokerkit-testing', requestTimeoutMs: ANSWER_MS })
   }
 
-  /** Creates the test's topics and the internal topics, and waits until they are served. */
-  async prepare(topics: readonly PlannedTopic[]): Promise<void> {
+  /** Sets up the test's groups and topics and the internal topics, and waits until they are served. */
+  async prepare(topics: readonly PlannedTopic[], groups: Plan['groups'] = {}): Promise<void> {
     await this.settled()
+    // Brokers learn of changes in order. So one that knows the topics knows these settings too.
+    for (const [name, settings] of Object.entries(groups)) await this.#configure(name, settings)
     const coordinators = (['group', 'transaction'] as const).map((kind) =>
       until(`There is no ${kind} coordinator`, () =>
         this.#client.withCoordinator(kind, 'any', async () => {}),
@@ -75,6 +78,15 @@ export class Readiness {
       if (this.#runs(leader) && views.every((view) => view?.leaderId === leader)) return leader
       throw new NotYet('no running broker was elected')
     })
+  }
+
+  async #configure(name: string, settings: Properties): Promise<void> {
+    const changes = Object.entries(settings).map(
+      ([key, value]) => ({ name: key, operation: 'set', value }) as const,
+    )
+    const [altered] = await alterConfigs(this.#client, [{ type: 'group', name, changes }])
+    if (altered!.error)
+      throw new Error(`The group '${name}' cannot have its settings: ${altered!.error.message}`)
   }
 
   #askRunning<T>(use: (view: ClusterMetadata, broker: BrokerProcess) => Promise<T>): Promise<T[]> {

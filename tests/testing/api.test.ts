@@ -148,7 +148,9 @@ test('a restart does not wait for a coordinator that lacks in-sync replicas', as
 
 test.each([
   [3, 'The argument of startBroker is 3, but must be a plain object.'],
-  [{ brokers: 3 }, "unknown option 'brokers'. The options are: port, settings, topics, schemas."],
+  [{ brokers: 3 }, "unknown option 'brokers'. The options are: port, settings, topics, groups, schemas."],
+  [{ groups: ['mail'] }, 'groups is [Array], but must be a plain object.'],
+  [{ groups: { mail: { 'share.lock.ms': 1 } } }, "The group 'mail' cannot have its settings"],
   [{ schemas: 'yes' }, "schemas is 'yes', but must be true or false."],
   [{ port: '9092' }, "port is '9092', but must be a whole number from 0 to 65535."],
   [{ topics: 'orders' }, "topics is 'orders', but must be a list"],

@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer'
 
 import type { ConsumedRecord } from '../../../client/consumer/consumer.ts'
 import type { ClientProperties } from '../../../client/properties.ts'
+import type { ShareRecord } from '../../../client/share/acquired.ts'
 import { wantsJson } from '../../connect.ts'
 import { exceptionOf, UsageError } from '../../failures.ts'
 import { readProperties } from '../../files.ts'
@@ -10,7 +11,6 @@ import type { Given } from '../../options.ts'
 import { typeOfClass } from '../../schema-tools.ts'
 import type { Terminal } from '../../tool.ts'
 import { type Deserializer, deserializerCalled } from './deserializers.ts'
-import type { Name } from './options.ts'
 import type { Part, SchemaDecoder } from './schemas.ts'
 
 /** Adds the text of a record to `out`. Throws if the record cannot be formatted. */
@@ -29,7 +29,7 @@ const PACKAGES = /^(kafka\.tools|org\.apache\.kafka\.tools\.consumer)\./
 const WITH_SCHEMA = /(^|\.)Kafka(Avro|Protobuf|JsonSchema)Deserializer$/
 
 export async function formatterOf(
-  given: Given<Name>,
+  given: Given,
   terminal: Terminal,
   client: ClientProperties,
 ): Promise<Formatter> {
@@ -54,7 +54,7 @@ export async function formatterOf(
   throw new UsageError(className, 'This tool has no such formatter, and it loads no Java classes.')
 }
 
-async function propertiesOf(given: Given<Name>): Promise<Properties> {
+async function propertiesOf(given: Given): Promise<Properties> {
   const file = given.text('formatter-config')
   const properties = file === undefined ? new Map<string, string>() : await readProperties(file)
   for (const part of ['key', 'value'] as const) {
@@ -66,7 +66,7 @@ async function propertiesOf(given: Given<Name>): Promise<Properties> {
 
 /** A deserializer of Kafka's comes before a schema. */
 async function decoderOf(
-  given: Given<Name>,
+  given: Given,
   terminal: Terminal,
   client: ClientProperties,
   properties: Properties,
@@ -145,8 +145,8 @@ function lineFormatter(
     timestamp: text(({ timestampType, timestamp }) => `${timestampType}:${timestamp}`),
     partition: text(({ partition }) => `Partition:${partition}`),
     offset: text(({ offset }) => `Offset:${offset}`),
-    // Kafka's tool has neither of these two for any record.
-    delivery: text(() => 'Delivery:NOT_PRESENT'),
+    delivery: text((record) => `Delivery:${(record as Partial<ShareRecord>).deliveryCount ?? 'NOT_PRESENT'}`),
+    // Kafka's tools have it for no record.
     epoch: text(() => 'Epoch:NOT_PRESENT'),
     headers({ headers }, out) {
       if (headers.length === 0) out.push(Buffer.from('NO_HEADERS'))

@@ -10,11 +10,14 @@ import {
   namesBrokers,
 } from '../../connect.ts'
 import {
+  agreedGroup,
+  checkRenamed,
   CONSUMER_CONFIG_OPTION,
   consumerConfigOf,
   NEW_CONSUMER_OPTION,
   TOPIC_OPTIONS,
   topicsOf,
+  warnOfRenamed,
 } from '../../consume.ts'
 import { UsageError } from '../../failures.ts'
 import type { Given, Option, OptionTable } from '../../options.ts'
@@ -131,11 +134,7 @@ export async function planOf(given: Given<Name>, terminal: Terminal): Promise<Pl
   checkCombinations(given)
   if (!namesBrokers(given, terminal)) given.required('bootstrap-server')
   const hasOwnOptions = given.inOrder.some(([name]) => name !== 'cluster' && (OPTIONS[name] as Option).own)
-  // Kafka prints this on stdout since 4.2, where older scripts take it for a record.
-  for (const [former, present] of RENAMED.filter(([name]) => given.has(name)))
-    terminal.err(
-      `Option --${former} is deprecated and will be removed in a future version. Use --${present} instead.`,
-    )
+  warnOfRenamed(given, terminal, RENAMED)
   const [fromMs, toMs] = (['from-time', 'to-time'] as const).map((name) => parseTime(name, given.text(name)))
   if (fromMs !== undefined && toMs !== undefined && fromMs > toMs)
     throw new UsageError('--from-time is later than --to-time.')
@@ -166,9 +165,7 @@ function checkCombinations(given: Given<Name>): void {
     throw new UsageError('Options from-beginning and offset cannot be specified together.')
   for (const name of ['tail', 'from-time'] as const)
     given.exclude(name, ['from-beginning', 'offset', 'from-time'])
-  for (const [former, present] of RENAMED)
-    if (given.has(former) && given.has(present))
-      throw new UsageError(`Options --${former} and --${present} cannot be specified together.`)
+  checkRenamed(given, RENAMED)
 }
 
 function notNegative(given: Given<Name>, name: Name): number | undefined {
@@ -227,16 +224,11 @@ async function settingsOf(
 }
 
 function groupOf(given: Given<Name>, sources: readonly (string | undefined)[]): string | undefined {
-  const groups = [...new Set(sources)].filter((group) => group !== undefined)
-  if (groups.length > 1)
-    throw new UsageError(
-      "The group ids provided in different places (directly using '--group', via '--consumer-property', or via " +
-        `'--consumer.config') do not match. Detected group ids: ${groups.map((group) => `'${group}'`).join(', ')}`,
-    )
+  const group = agreedGroup(sources, 'consumer.config')
   const other = (['partition', ...RANGE_OPTIONS] as const).find((name) => given.has(name))
-  if (groups.length > 0 && other !== undefined)
+  if (group !== undefined && other !== undefined)
     throw new UsageError(`Options group and ${other} cannot be specified together.`)
-  return groups[0]
+  return group
 }
 
 function setOf(settings: Readonly<Record<string, string | undefined>>): Pairs {

@@ -5,32 +5,37 @@ import { deleteGroup, deleteGroupOffsets } from '../../../client/admin/groups.ts
 import type { PartitionResult } from '../../../client/admin/leaders.ts'
 import { errorOf } from '../../../client/errors.ts'
 import { exceptionOf, messageOf } from '../../failures.ts'
+import type { Given } from '../../options.ts'
 import { compareTexts, distinctPartitions, partitionsOf } from '../../partitions.ts'
 import { type Column, tableLines } from '../../text/columns.ts'
 import { topicsOf } from './options.ts'
 import { chosenGroups, NAME_COLUMN, type Session } from './session.ts'
 
-function asKafkaError(error: unknown): KafkaError {
+export function asKafkaError(error: unknown): KafkaError {
   if (error instanceof KafkaError) return error
   throw error
 }
 
-export async function deleteGroups(session: Session): Promise<void> {
-  const { terminal, cluster, complain } = session
+/** `obstacleTo` may give a reason not to try. */
+export async function deleteGroups(
+  session: Session<Given>,
+  obstacleTo?: (groupId: string) => Error | undefined,
+): Promise<void> {
+  const { kind, terminal, cluster, complain } = session
   const results = await forEachKey(await chosenGroups(session), async (groupId) => ({
     groupId,
-    error: await deleteGroup(cluster, groupId).then(() => undefined, asKafkaError),
+    error: obstacleTo?.(groupId) ?? (await deleteGroup(cluster, groupId).then(() => undefined, asKafkaError)),
   }))
   const failed = results.filter(({ error }) => error)
-  if (failed.length > 0) complain('Deletion of some consumer groups failed:')
+  if (failed.length > 0) complain(`Deletion of some ${kind} groups failed:`)
   if (session.json) return terminal.json(results.map(withErrorText))
 
   const deleted = results.flatMap(({ groupId, error }) => (error ? [] : [`'${groupId}'`])).join(', ')
   if (failed.length === 0)
-    return terminal.out(`Deletion of requested consumer groups (${deleted}) was successful.`)
+    return terminal.out(`Deletion of requested ${kind} groups (${deleted}) was successful.`)
   for (const { groupId, error } of failed)
     terminal.out(`* Group '${groupId}' could not be deleted due to: ${exceptionOf(error)}`)
-  if (deleted !== '') terminal.out(`\nThese consumer groups were deleted successfully: ${deleted}`)
+  if (deleted !== '') terminal.out(`\nThese ${kind} groups were deleted successfully: ${deleted}`)
 }
 
 export async function deleteOffsets({ given, terminal, cluster, json, complain }: Session): Promise<void> {
@@ -75,6 +80,6 @@ export async function deleteOffsets({ given, terminal, cluster, json, complain }
   terminal.out(`\n${tableLines(columns, rows).join('\n')}`)
 }
 
-function withErrorText(result: { readonly error?: KafkaError | undefined }): object {
+export function withErrorText(result: { readonly error?: Error | undefined }): object {
   return { ...result, error: result.error ? messageOf(result.error) : null }
 }

@@ -1,19 +1,26 @@
 /** kafka-consumer-groups --describe, with its views: offsets, members, state and total lag. */
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import { forEachKey } from '../../../client/admin/coordinators.ts'
-import { describeGroup, type GroupDescription, type GroupMember } from '../../../client/admin/groups.ts'
+import type { GroupDescription, GroupMember } from '../../../client/admin/groups.ts'
 import { byTopic } from '../../../client/admin/leaders.ts'
-import type { TopicPartition } from '../../../client/cluster.ts'
+import type { Cluster, TopicPartition } from '../../../client/cluster.ts'
+import type { Given } from '../../options.ts'
 import { comparePartitions } from '../../partitions.ts'
 import { type Column, tableLines } from '../../text/columns.ts'
 import { lagsOf, type PartitionLag, type TotalLag, totalOf, totalsByTopic } from './lag.ts'
-import { checkConsumerGroup, chosenGroups, NAME_COLUMN, type Session, throwCarriedTwice } from './session.ts'
+import {
+  chosenGroups,
+  describeConsumerGroup,
+  NAME_COLUMN,
+  type Session,
+  throwCarriedTwice,
+} from './session.ts'
 
 type Group = GroupDescription & { readonly partitions: readonly PartitionLag[] }
 
 export async function describe(session: Session): Promise<void> {
   const { given, terminal, cluster, json } = session
-  const described = await describeChosen(session)
+  const described = await describeChosen(session, describeConsumerGroup)
   const needsLag = !given.has('members') && !given.has('state')
   const lags = needsLag ? await lagsOf(cluster, described).catch(throwCarriedTwice) : []
   const groups = described.map((group, index) => ({ ...group, partitions: lags[index] ?? [] }))
@@ -40,12 +47,14 @@ export async function describe(session: Session): Promise<void> {
 }
 
 /** A group that is deleted after `--all-groups` has listed it is left out. */
-async function describeChosen(session: Session): Promise<GroupDescription[]> {
+export async function describeChosen<Described extends { readonly state: string }>(
+  session: Session<Given>,
+  describeOne: (cluster: Cluster, groupId: string) => Promise<Described>,
+): Promise<Described[]> {
   const all = session.given.has('all-groups')
   const groups = await forEachKey((await chosenGroups(session)).sort(), async (groupId) => {
     try {
-      const group = await describeGroup(session.cluster, groupId)
-      checkConsumerGroup(group)
+      const group = await describeOne(session.cluster, groupId)
       if (group.state !== 'Dead') return [group]
       if (!all) session.complain(`Consumer group '${groupId}' does not exist.`)
     } catch (error) {
@@ -56,7 +65,7 @@ async function describeChosen(session: Session): Promise<GroupDescription[]> {
   return groups.flat()
 }
 
-function when<Row>(condition: boolean, ...columns: Column<Row>[]): Column<Row>[] {
+export function when<Row>(condition: boolean, ...columns: Column<Row>[]): Column<Row>[] {
   return condition ? columns : []
 }
 
@@ -106,7 +115,7 @@ function membersTable({ groupId, members, targetAssignmentEpoch }: Group, verbos
 }
 
 /** `a:0,1;b:0` */
-function assignmentText(assignment: readonly TopicPartition[]): string | null {
+export function assignmentText(assignment: readonly TopicPartition[]): string | null {
   const topics = byTopic(assignment.toSorted(comparePartitions), ({ partition }) => partition)
   return (
     topics

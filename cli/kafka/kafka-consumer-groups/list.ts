@@ -21,7 +21,7 @@ export async function list({ given, terminal, cluster, json }: Session): Promise
   terminal.out(tableLines(columns, groups).join('\n'))
 }
 
-function filterOf(
+export function filterOf(
   text: string | undefined,
   known: readonly string[],
   problem: string,

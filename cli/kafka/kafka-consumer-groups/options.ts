@@ -104,12 +104,7 @@ const ONLY_WITH: readonly (readonly [Name, ...Name[]])[] = [
 
 /** Returns the action. Throws a UsageError if the options do not fit together. */
 export function actionOf(given: Options): (typeof ACTIONS)[number] {
-  for (const [name, ...actions] of ONLY_WITH)
-    if (given.has(name) && !actions.some((action) => given.has(action)))
-      throw new UsageError(
-        `Option(s) [${name}] are unavailable given other options on the command line`,
-        `--${name} needs --${actions.join(' or --')}.`,
-      )
+  checkActionsOf(given, ONLY_WITH)
   given.exclude('group', ['all-groups', 'list'])
   given.exclude('topic', ['list', 'describe'])
   const [action, second] = ACTIONS.filter((name) => given.has(name))
@@ -135,7 +130,20 @@ export function actionOf(given: Options): (typeof ACTIONS)[number] {
   return action
 }
 
-function checkViews(given: Options): void {
+/** Each entry of `onlyWith` is an option, followed by the actions that take it. */
+export function checkActionsOf<One extends string>(
+  given: Given<One>,
+  onlyWith: readonly (readonly [One, ...One[]])[],
+): void {
+  for (const [name, ...actions] of onlyWith)
+    if (given.has(name) && !actions.some((action) => given.has(action)))
+      throw new UsageError(
+        `Option(s) [${name}] are unavailable given other options on the command line`,
+        `--${name} needs --${actions.join(' or --')}.`,
+      )
+}
+
+export function checkViews(given: Given): void {
   const views = ['members', 'offsets', 'state'] as const
   if (views.filter((view) => given.has(view)).length > 1)
     throw new UsageError(
@@ -146,7 +154,7 @@ function checkViews(given: Options): void {
 }
 
 /** Reads each `--topic`: the partitions that are named, and the topics that stand for all their partitions. */
-export function topicsOf(given: Options): { partitions: TopicPartition[]; wholeTopics: string[] } {
+export function topicsOf(given: Given): { partitions: TopicPartition[]; wholeTopics: string[] } {
   const values = [...new Set(given.all('topic'))]
   const partitions = values
     .filter((value) => value.includes(':'))

@@ -9,10 +9,13 @@ import { javaClassOf, messageOf, ToolError } from '../../failures.ts'
 import { partitionsOf } from '../../partitions.ts'
 import { throwCarriedTwice } from './session.ts'
 
-/** A partition with its first offset, its end, and the group's offset. */
-export interface Position extends TopicPartition {
+/** A partition with its first offset and its end. */
+export interface LogRange extends TopicPartition {
   readonly start: number
   readonly end: number
+}
+
+export interface Position extends LogRange {
   readonly committed: number | undefined
 }
 
@@ -24,7 +27,7 @@ export async function allPartitions(cluster: Cluster, names: readonly string[]):
   return topics.flatMap(partitionsOf)
 }
 
-function uncarried(error: unknown, advice?: string): ToolError {
+export function uncarried(error: unknown, advice?: string): ToolError {
   return new ToolError(messageOf(error), javaClassOf(error), advice)
 }
 
@@ -40,11 +43,11 @@ export async function offsetsAt(
   )
 }
 
-export async function positionsOf(
+/** Fails if a partition does not exist, or has no leader. */
+export async function checkPartitions(
   cluster: Cluster,
-  groupId: string,
   partitions: readonly TopicPartition[],
-): Promise<Position[]> {
+): Promise<void> {
   await allPartitions(cluster, [...new Set(partitions.map(({ topic }) => topic))]).catch(throwCarriedTwice)
   const missing = partitions.filter(({ topic, partition }) => !cluster.topic(topic)?.partitions[partition])
   const leaderless = partitions.filter((partition) => cluster.leaderOf(partition) === undefined)
@@ -53,9 +56,9 @@ export async function positionsOf(
     throw uncarried(new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `${those(missing)} do not exist`))
   if (leaderless.length > 0)
     throw uncarried(new KafkaError('LEADER_NOT_AVAILABLE', `${those(leaderless)} have no leader`))
+}
 
-  const offsets = await listGroupOffsets(cluster, groupId).catch(throwCarriedTwice)
-  const committed = new Map(offsets.map((one) => [partitionName(one), one.offset]))
+export async function rangesOf(cluster: Cluster, partitions: readonly TopicPartition[]): Promise<LogRange[]> {
   const starts = await offsetsAt(cluster, partitions, EARLIEST)
   const ends = await offsetsAt(cluster, partitions, LATEST)
   return partitions.map(({ topic, partition }, index) => ({
@@ -63,6 +66,17 @@ export async function positionsOf(
     partition,
     start: starts[index]!,
     end: ends[index]!,
-    committed: committed.get(partitionName({ topic, partition })),
   }))
+}
+
+export async function positionsOf(
+  cluster: Cluster,
+  groupId: string,
+  partitions: readonly TopicPartition[],
+): Promise<Position[]> {
+  await checkPartitions(cluster, partitions)
+  const offsets = await listGroupOffsets(cluster, groupId).catch(throwCarriedTwice)
+  const committed = new Map(offsets.map((one) => [partitionName(one), one.offset]))
+  const ranges = await rangesOf(cluster, partitions)
+  return ranges.map((range) => ({ ...range, committed: committed.get(partitionName(range)) }))
 }

@@ -1,19 +1,20 @@
 /** kafka-consumer-groups --reset-offsets. It computes the new offsets of all groups before it commits any. */
 import { KafkaError } from '../../../common/protocol/errors.ts'
-import { alterGroupOffsets, describeGroup, listGroupOffsets } from '../../../client/admin/groups.ts'
+import { alterGroupOffsets, listGroupOffsets } from '../../../client/admin/groups.ts'
 import { partitionName } from '../../../client/admin/leaders.ts'
 import type { TopicPartition } from '../../../client/cluster.ts'
 import { messageOf, UsageError } from '../../failures.ts'
 import { readInput } from '../../files.ts'
+import type { Given } from '../../options.ts'
 import { distinctPartitions, inPartitionHashOrder } from '../../partitions.ts'
 import { type Column, tableLines } from '../../text/columns.ts'
 import { fromCsv, type NewOffset, toCsv } from './offsets-csv.ts'
 import { SCENARIOS, topicsOf } from './options.ts'
-import { allPartitions, offsetsAt, type Position, positionsOf } from './positions.ts'
+import { allPartitions, type LogRange, offsetsAt, type Position, positionsOf } from './positions.ts'
 import {
   carried,
-  checkConsumerGroup,
   chosenGroups,
+  describeConsumerGroup,
   NAME_COLUMN,
   type Session,
   throwCarriedTwice,
@@ -48,8 +49,7 @@ export async function resetOffsets(session: Session): Promise<void> {
 
 async function isInactive({ cluster, complain }: Session, groupId: string): Promise<boolean> {
   try {
-    const group = await describeGroup(cluster, groupId)
-    checkConsumerGroup(group)
+    const group = await describeConsumerGroup(cluster, groupId)
     if (group.state === 'Empty' || group.state === 'Dead') return true
     complain(
       `Assignments can only be reset if the group '${groupId}' is inactive, but the current state is ${group.state}.`,
@@ -74,8 +74,13 @@ async function commit(
   const failed = results.filter(({ error }) => error)
   if (failed.length === 0) return true
   const others = failed.length < offsets.length ? ' The other partitions were reset.' : ''
+  const { error } = failed[0]!
+  const isOtherType = error instanceof KafkaError && error.error === 'GROUP_ID_NOT_FOUND'
+  const why = isOtherType
+    ? 'It is not a consumer group. For a share group, use kafka-share-groups.'
+    : messageOf(error)
   complain(
-    `Failed altering offsets of group '${groupId}' for the following partitions: [${failed.map(partitionName).join(', ')}]. ${messageOf(failed[0]!.error)}${others}`,
+    `Failed altering offsets of group '${groupId}' for the following partitions: [${failed.map(partitionName).join(', ')}]. ${why}${others}`,
   )
   return false
 }
@@ -133,7 +138,10 @@ function committedOf(position: Position): number {
 }
 
 /** A time before 1970 would read as one of the timestamps that stand for a place in the log. */
-function atTime({ given, cluster, terminal, json }: Session, timeMs: number): Scenario {
+export function atTime(
+  { given, cluster, terminal, json }: Session<Given>,
+  timeMs: number,
+): (ranges: readonly LogRange[]) => Promise<number[]> {
   return async (positions) => {
     const found = await offsetsAt(cluster, positions, Math.max(timeMs, 0))
     return positions.map(({ topic, partition, end }, index) => {
@@ -175,7 +183,7 @@ function withinLog({ terminal }: Session, position: Position, wanted: number): n
   return offset
 }
 
-function tableOf(groupIds: readonly string[], offsets: readonly NewOffset[]): string {
+export function tableOf(groupIds: readonly string[], offsets: readonly NewOffset[]): string {
   const width = groupIds.reduce((most, id) => Math.max(most, id.length), NAME_COLUMN.width)
   const columns: Column<NewOffset>[] = [
     { title: 'GROUP', width, cell: (row) => row.groupId },

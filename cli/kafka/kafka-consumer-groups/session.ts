@@ -1,19 +1,63 @@
-/** What the actions of kafka-consumer-groups share. */
-import { type GroupListing, isConsumerGroup, listGroups } from '../../../client/admin/groups.ts'
+/** What the actions of kafka-consumer-groups and kafka-share-groups have in common. */
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import {
+  describeGroup,
+  type GroupDescription,
+  type GroupListing,
+  isConsumerGroup,
+  listGroups,
+} from '../../../client/admin/groups.ts'
 import type { Cluster } from '../../../client/cluster.ts'
-import { exceptionOf, ToolError, UsageError } from '../../failures.ts'
+import { clientProperties, connect, wantsJson } from '../../connect.ts'
+import { exceptionOf, messageOf, ToolError, UsageError } from '../../failures.ts'
+import { type Given, INT32 } from '../../options.ts'
 import type { Column } from '../../text/columns.ts'
 import { inHashOrder, stringHash } from '../../text/hash-order.ts'
 import type { Terminal } from '../../tool.ts'
 import type { Options } from './options.ts'
 
-export interface Session {
-  readonly given: Options
+const KINDS = { consumer: isConsumerGroup, share: ({ type }: GroupListing) => type === 'Share' }
+
+export interface Session<Line extends Given = Options> {
+  /** The groups that the tool is for. */
+  readonly kind: keyof typeof KINDS
+  readonly given: Line
   readonly terminal: Terminal
   readonly cluster: Cluster
   readonly json: boolean
   /** Prints a problem after which the tool goes on. */
   readonly complain: (problem: string) => void
+}
+
+/**
+ * Runs an action, and resolves with the exit code. Kafka's tools print errors on stdout and exit with 0. With `isStrict`, which is for
+ * options of ours, they go to stderr, and the code is 1.
+ */
+export async function inSession<Line extends Given>(
+  given: Line,
+  terminal: Terminal,
+  { kind, isStrict }: { readonly kind: Session['kind']; readonly isStrict: boolean },
+  action: (session: Session<Line>) => Promise<number | void>,
+): Promise<number> {
+  let code = 0
+  const complain = (problem: string): void => {
+    if (!isStrict) return terminal.out(`\nError: ${problem}`)
+    terminal.err(`Error: ${problem}`)
+    code = 1
+  }
+  try {
+    const timeoutMs = given.integer('timeout', { ...INT32, min: 1 }) ?? 30_000
+    const overrides = [['default.api.timeout.ms', String(timeoutMs)] as const]
+    const cluster = await connect(given, terminal, await clientProperties(given, terminal, { overrides }))
+    return (await action({ kind, given, terminal, cluster, json: wantsJson(given), complain })) ?? code
+  } catch (thrown) {
+    if (thrown instanceof UsageError) throw thrown
+    const error = thrown instanceof KafkaError ? carried(thrown) : thrown
+    complain(`Executing ${kind} group command failed due to ${messageOf(error)}`)
+    if (!isStrict) terminal.err(exceptionOf(error))
+    if (error instanceof ToolError && error.advice !== undefined) terminal.err(error.advice)
+    return code
+  }
 }
 
 /** Most columns of names are at least this wide. */
@@ -30,18 +74,28 @@ export function throwCarriedTwice(error: unknown): never {
   throw carried(carried(error), 'java.lang.RuntimeException')
 }
 
-export async function consumerGroups(cluster: Cluster): Promise<GroupListing[]> {
+export async function groupsOfKind(cluster: Cluster, kind: Session['kind']): Promise<GroupListing[]> {
   const groups = await listGroups(cluster).catch(throwCarriedTwice)
-  return inHashOrder(groups.filter(isConsumerGroup), ({ groupId }) => stringHash(groupId))
+  return inHashOrder(groups.filter(KINDS[kind]), ({ groupId }) => stringHash(groupId))
+}
+
+export function consumerGroups(cluster: Cluster): Promise<GroupListing[]> {
+  return groupsOfKind(cluster, 'consumer')
 }
 
 /** The groups of `--group` or `--all-groups`. */
-export async function chosenGroups({ given, cluster }: Session): Promise<string[]> {
-  if (given.has('all-groups')) return (await consumerGroups(cluster)).map(({ groupId }) => groupId)
+export async function chosenGroups({ given, cluster, kind }: Session<Given>): Promise<string[]> {
+  if (given.has('all-groups')) return (await groupsOfKind(cluster, kind)).map(({ groupId }) => groupId)
   return inHashOrder([...new Set(given.all('group'))], stringHash)
 }
 
 export function checkConsumerGroup(group: GroupListing): void {
   if (!isConsumerGroup(group))
     throw carried(new ToolError(`GroupId ${group.groupId} is not a consumer group (${group.protocolType}).`))
+}
+
+export async function describeConsumerGroup(cluster: Cluster, groupId: string): Promise<GroupDescription> {
+  const group = await describeGroup(cluster, groupId)
+  checkConsumerGroup(group)
+  return group
 }

@@ -7,6 +7,7 @@ import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
 import { type ConfigResource, describeConfigs } from '../../../client/admin/configs.ts'
 import { partitionName } from '../../../client/admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../../client/admin/offsets.ts'
+import { listShareGroupOffsets } from '../../../client/admin/share-groups.ts'
 import type { Cluster, TopicMetadata } from '../../../client/cluster.ts'
 import { checked } from '../../../client/errors.ts'
 
@@ -71,10 +72,10 @@ async function groups(cluster: Cluster): Promise<string[]> {
   const lists = cluster.brokers.map((broker) =>
     cluster.retry('ListGroups', async () => {
       const connection = cluster.connection(broker)
-      const ids = checked(await connection.request(ListGroups, {})).groups.map(({ groupId }) => groupId)
-      const offsets = ids
-        .filter((id) => !GENERATED_GROUP.test(id))
-        .map(async (groupId) => {
+      const offsets = checked(await connection.request(ListGroups, {}))
+        .groups.filter(({ groupId }) => !GENERATED_GROUP.test(groupId))
+        .map(async ({ groupId, protocolType }) => {
+          if (protocolType === 'share') return shareGroup(cluster, groupId)
           const { topics } = checked(
             await connection.request(OffsetFetch, { groupId, topics: null }, { maxVersion: 7 }),
           )
@@ -89,6 +90,14 @@ async function groups(cluster: Cluster): Promise<string[]> {
     }),
   )
   return (await Promise.all(lists)).flat()
+}
+
+async function shareGroup(cluster: Cluster, groupId: string): Promise<string[]> {
+  const lines = (await listShareGroupOffsets(cluster, groupId)).map(
+    (one) =>
+      `share group ${groupId}: ${partitionName(one)} ${one.error ? one.error.error : `at ${one.startOffset}, lag ${one.lag}`}`,
+  )
+  return [`share group ${groupId}`, ...lines]
 }
 
 async function security(cluster: Cluster): Promise<string[]> {

@@ -5,6 +5,7 @@
 import { ConsumerGroupHeartbeat } from '../../../common/protocol/apis/consumer-group-heartbeat.ts'
 import { JoinGroup } from '../../../common/protocol/apis/join-group.ts'
 import { Produce } from '../../../common/protocol/apis/produce.ts'
+import { ShareGroupHeartbeat } from '../../../common/protocol/apis/share-group-heartbeat.ts'
 import { SyncGroup } from '../../../common/protocol/apis/sync-group.ts'
 import { encodeBatch } from '../../../common/protocol/record-codec.ts'
 import {
@@ -17,6 +18,7 @@ import { alterGroupOffsets } from '../../../client/admin/groups.ts'
 import type { Cluster } from '../../../client/cluster.ts'
 import { allChecked, checked } from '../../../client/errors.ts'
 import { Producer } from '../../../client/producer/producer.ts'
+import { waitUntil } from '../../support/wait-until.ts'
 
 /** The timestamp of the first record of each partition. The following records are one minute apart. */
 export const FIRST_TIME_MS = Date.parse('2020-01-01T00:00:00Z')
@@ -128,6 +130,23 @@ export function joinConsumer(
   return askCoordinator(cluster, 'ConsumerGroupHeartbeat', ['group', groupId], {}, async (coordinator) => {
     checked(await coordinator.request(ConsumerGroupHeartbeat, request))
   })
+}
+
+/** Adds a member to a share group. It has its partitions when this resolves. */
+export async function joinShare(
+  cluster: Cluster,
+  groupId: string,
+  memberId: string,
+  topics: string[],
+): Promise<void> {
+  const request = { groupId, memberId, memberEpoch: 0, subscribedTopicNames: topics }
+  const hasPartitions = (): Promise<boolean> =>
+    askCoordinator(cluster, 'ShareGroupHeartbeat', ['group', groupId], {}, async (coordinator) => {
+      const { memberEpoch, assignment } = checked(await coordinator.request(ShareGroupHeartbeat, request))
+      request.memberEpoch = memberEpoch
+      return assignment?.topicPartitions.length === topics.length
+    })
+  await waitUntil(hasPartitions, `${memberId} has its partitions`)
 }
 
 /** Writes a record to each of these partitions in a transaction. Returns the producer, whose transaction is still open. */

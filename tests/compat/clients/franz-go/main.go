@@ -36,6 +36,7 @@ func main() {
 	bootstrap, command, arguments := os.Args[1], os.Args[2], os.Args[3:]
 	commands := map[string]func(context.Context, kgo.Opt, []string) error{
 		"create": create, "delete": remove, "topics": topics, "produce": produce, "consume": consume,
+		"share": share,
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
@@ -139,6 +140,57 @@ func consume(ctx context.Context, seeds kgo.Opt, arguments []string) error {
 		print(record{Key: string(next.Key), Value: string(next.Value), Headers: headers})
 	}
 	return client.CommitRecords(ctx, read...)
+}
+
+// share is described in tests/compat/share-consumers.test.ts.
+func share(ctx context.Context, seeds kgo.Opt, arguments []string) error {
+	limit, _ := strconv.Atoi(arguments[1])
+	left, _ := strconv.Atoi(arguments[2])
+	client, err := kgo.NewClient(seeds, kgo.ConsumeTopics(arguments[0]), kgo.ShareGroup(arguments[0]),
+		kgo.ShareMaxRecords(int32(limit)), kgo.ShareMaxRecordsStrict(), kgo.FetchMaxWait(200*time.Millisecond),
+		kgo.ShareAckCallback(func(_ *kgo.Client, results kgo.ShareAckResults) {
+			if err := results.Error(); err != nil {
+				print(err.Error())
+			}
+		}))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	for left > 0 {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			return fmt.Errorf("%d deliveries are missing: %w", left, err)
+		}
+		var deliveries []string
+		for _, next := range fetches.Records() {
+			left--
+			delivery := fmt.Sprintf("%s#%d", next.Value, next.DeliveryCount())
+			deliveries = append(deliveries, delivery)
+			for renewals := 0; delivery == "renew#1" && renewals < 8; renewals++ {
+				next.Ack(kgo.AckRenew)
+				if err := client.FlushAcks(ctx); err != nil {
+					return err
+				}
+				time.Sleep(500 * time.Millisecond)
+			}
+			switch delivery {
+			case "release#1":
+				next.Ack(kgo.AckRelease)
+			case "reject#1":
+				next.Ack(kgo.AckReject)
+			default:
+				next.Ack(kgo.AckAccept)
+			}
+		}
+		if len(deliveries) > 0 {
+			fmt.Println(strings.Join(deliveries, " "))
+		}
+		if err := client.FlushAcks(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func print(line any) {

@@ -1,0 +1,95 @@
+/** kafka-share-groups --delete, --delete-offsets and --reset-offsets */
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { partitionName } from '../../../client/admin/leaders.ts'
+import {
+  alterShareGroupOffsets,
+  deleteShareGroupOffsets,
+  describeShareGroup,
+  listShareGroupOffsets,
+} from '../../../client/admin/share-groups.ts'
+import { messageOf, ToolError } from '../../failures.ts'
+import { compareTexts, distinctPartitions, inPartitionHashOrder } from '../../partitions.ts'
+import { type Column, tableLines } from '../../text/columns.ts'
+import { asKafkaError, deleteGroups, withErrorText } from '../kafka-consumer-groups/delete.ts'
+import { topicsOf } from '../kafka-consumer-groups/options.ts'
+import { allPartitions, checkPartitions, rangesOf, uncarried } from '../kafka-consumer-groups/positions.ts'
+import { atTime, tableOf } from '../kafka-consumer-groups/reset.ts'
+import { groupsOfKind, NAME_COLUMN } from '../kafka-consumer-groups/session.ts'
+import { parseDateTime } from '../kafka-consumer-groups/times.ts'
+import type { ShareSession } from './options.ts'
+
+/** DeleteGroups would delete a consumer group too, so the list decides. */
+export async function deleteShareGroups(session: ShareSession): Promise<void> {
+  const states = new Map(
+    (await groupsOfKind(session.cluster, 'share')).map(({ groupId, state }) => [groupId, state]),
+  )
+  await deleteGroups(session, (groupId) => {
+    if (!states.has(groupId)) return new ToolError(`Group '${groupId}' is not a share group.`)
+    if (states.get(groupId) === 'Empty') return undefined
+    return new KafkaError('NON_EMPTY_GROUP', `Share group '${groupId}' is not EMPTY.`)
+  })
+}
+
+export async function deleteOffsets({
+  given,
+  terminal,
+  cluster,
+  json,
+  complain,
+}: ShareSession): Promise<void> {
+  const topics = [...new Set(given.all('topic'))]
+  const answer = await deleteShareGroupOffsets(cluster, given.required('group'), topics).catch(asKafkaError)
+  const rows = answer instanceof KafkaError ? topics.map((topic) => ({ topic, error: answer })) : answer
+  rows.sort((a, b) => compareTexts(a.topic, b.topic))
+  if (answer instanceof KafkaError) complain(messageOf(answer))
+  else if (json) for (const { topic, error } of rows) if (error) complain(`${topic}: ${messageOf(error)}`)
+  if (json) return terminal.json(rows.map(withErrorText))
+  const columns: Column<(typeof rows)[number]>[] = [
+    { title: 'TOPIC', ...NAME_COLUMN, cell: (row) => row.topic },
+    { title: 'STATUS', cell: ({ error }) => (error ? `Error: ${messageOf(error)}` : 'Successful') },
+  ]
+  terminal.out(`\n${tableLines(columns, rows).join('\n')}`)
+}
+
+export async function resetOffsets(session: ShareSession): Promise<number | void> {
+  const { given, terminal, cluster } = session
+  const [groupId, time] = [given.required('group'), given.text('to-datetime')]
+  const obstacle = await describeShareGroup(cluster, groupId).then(
+    ({ state }) => (state === 'Empty' ? undefined : `Share group '${groupId}' is not empty.`),
+    (error: unknown) => (asKafkaError(error).error === 'GROUP_ID_NOT_FOUND' ? undefined : messageOf(error)),
+  )
+  if (obstacle !== undefined) {
+    terminal.err(obstacle)
+    return 1
+  }
+
+  const named = topicsOf(given)
+  const chosen = given.has('topic')
+    ? [...named.partitions, ...(await allPartitions(cluster, named.wholeTopics))]
+    : await listShareGroupOffsets(cluster, groupId)
+  const partitions = inPartitionHashOrder(distinctPartitions(chosen))
+  await checkPartitions(cluster, partitions)
+  const ranges = await rangesOf(cluster, partitions)
+  const wanted =
+    time === undefined
+      ? ranges.map(({ start, end }) => (given.has('to-earliest') ? start : end))
+      : await atTime(session, parseDateTime(time))(ranges)
+  const offsets = ranges.map(({ topic, partition }, index) => ({
+    groupId,
+    topic,
+    partition,
+    offset: wanted[index]!,
+  }))
+
+  if (given.has('execute') && offsets.length > 0) {
+    const starts = offsets.map((one) => ({ ...one, startOffset: one.offset }))
+    const results = await alterShareGroupOffsets(cluster, groupId, starts).catch((error: unknown) => {
+      throw uncarried(error)
+    })
+    const failed = results.filter(({ error }) => error)
+    if (failed.length > 0)
+      throw uncarried(failed[0]!.error, `These were not reset: ${failed.map(partitionName).join(', ')}`)
+  }
+  if (session.json) terminal.json({ executed: given.has('execute'), offsets })
+  else terminal.out(tableOf([groupId], offsets))
+}
