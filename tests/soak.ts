@@ -35,7 +35,7 @@ const PARTS: readonly Part[] = [
   {
     name: 'bucket',
     doc: 'the same with a backup and tiered topics',
-    share: 0.1,
+    share: 0.07,
     words: (minutes) => ['sim', '--bucket', '--minutes', String(minutes)],
   },
   {
@@ -61,6 +61,12 @@ const PARTS: readonly Part[] = [
     doc: 'the same with a cut-over or a fail-over to a second cluster',
     share: 0.05,
     words: (minutes) => ['sim', '--mirror', '--minutes', String(minutes)],
+  },
+  {
+    name: 'queues',
+    doc: 'the same with the workers of a share group',
+    share: 0.03,
+    words: (minutes) => ['sim', '--queues', '--minutes', String(minutes)],
   },
   {
     name: 'chaos',

@@ -101,3 +101,10 @@ export function truncated(progress: ShareProgress, end: number): ShareProgress {
     lastEpoch: -1,
   }
 }
+
+/** Decoded states are a view of a request or of a piece of the log, which they would keep in memory. */
+export function withOwnMemory(progress: ShareProgress): ShareProgress {
+  const states = Buffer.alloc(progress.states.length)
+  states.set(progress.states)
+  return { ...progress, states }
+}

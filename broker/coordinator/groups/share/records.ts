@@ -10,8 +10,10 @@ import {
   ShareMemberValue,
   SharePartitionKey,
   SharePartitionValue,
+  type ShareProgress,
 } from '../../../../common/protocol/share-state.ts'
 import { ByteWriter } from '../../../../common/protocol/writer.ts'
+import { withOwnMemory } from '../../shares/record-states.ts'
 
 const TABLES = {
   group: [ShareGroupKey, ShareGroupValue],
@@ -19,6 +21,9 @@ const TABLES = {
   partition: [SharePartitionKey, SharePartitionValue],
 } as const
 type Kind = keyof typeof TABLES
+const KINDS = new Map<number, Kind>(
+  (Object.keys(TABLES) as Kind[]).map((kind) => [SHARE_KEY_TYPES[kind], kind]),
+)
 
 export type ShareRecord = {
   [K in Kind]: {
@@ -50,13 +55,12 @@ export function decodeShareRecord(
   key: ByteReader,
   value: Buffer | null,
 ): ShareRecord | undefined {
-  const kind = (Object.keys(TABLES) as Kind[]).find((each) => SHARE_KEY_TYPES[each] === keyType)
+  const kind = KINDS.get(keyType)
   if (kind === undefined) return undefined
   const [keyTable, valueTable] = tablesOf(kind)
-  const reader = value && new ByteReader(Buffer.from(new Uint8Array(value).buffer))
-  return {
-    kind,
-    key: keyTable.decode(0, key),
-    value: reader && valueTable.decode(reader.int16(), reader),
-  } as ShareRecord
+  const reader = value && new ByteReader(value)
+  const fields = reader && valueTable.decode(reader.int16(), reader)
+  if (fields && kind === 'partition')
+    Object.assign(fields, { progress: withOwnMemory(fields['progress'] as ShareProgress) })
+  return { kind, key: keyTable.decode(0, key), value: fields } as ShareRecord
 }

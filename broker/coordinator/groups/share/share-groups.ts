@@ -5,7 +5,7 @@ import type { RequestOf } from '../../../../common/protocol/schema.ts'
 import type { ShareProgress, StoreShareState } from '../../../../common/protocol/share-state.ts'
 import type { Clock } from '../../../../common/runtime/clock.ts'
 import type { Logger } from '../../../../common/runtime/logger.ts'
-import { NO_PROGRESS } from '../../shares/record-states.ts'
+import { NO_PROGRESS, withOwnMemory } from '../../shares/record-states.ts'
 import type { ShareSettings } from '../../shares/share-settings.ts'
 import type { AppendState } from '../../state-writer.ts'
 import type { TopicsView } from '../consumer/topics-view.ts'
@@ -147,10 +147,7 @@ export class ShareGroups {
     else if (present?.token !== token) throw new KafkaError('FENCED_STATE_EPOCH')
     const group = this.get(groupId)
     const isLate = present?.token === token && present.sequence > sequence
-    // The copy frees the request's memory.
-    const next = progress
-      ? { ...progress, states: Buffer.from(new Uint8Array(progress.states).buffer) }
-      : (present?.progress ?? NO_PROGRESS)
+    const next = progress ? withOwnMemory(progress) : (present?.progress ?? NO_PROGRESS)
     const value = isLate ? present : { token, sequence, leaderEpoch, progress: next }
     await this.#write(group, [
       group.apply({ kind: 'partition', key: { group: groupId, topicId, partition }, value }),
