@@ -88,6 +88,8 @@ export interface GroupsNote {
   readonly earlyCommits: number
   /** The source's offsets at the time when a client here first got ahead of them. They stay there if the group has really moved. */
   readonly overtaken?: readonly (readonly [group: string, topic: string, sum: number])[]
+  /** The source's share groups, for a fail-over without the source. */
+  readonly shareGroups?: readonly string[]
 }
 
 /** The result of a topic's cut-over or fail-over. A repeated command reports it again. */

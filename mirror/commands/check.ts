@@ -5,6 +5,7 @@ import { counted } from '../../diagnosis/words.ts'
 import { neededTopics } from '../application-topics.ts'
 import { isInternal, matcherOf } from '../mirror.ts'
 import { addListed, atSource, distinct, listed, sourceError } from '../problems.ts'
+import { shareGroupsIn, unmovedRemarks } from '../share-groups.ts'
 import { filterOffsets, mustSeeAllGroups, readGroups } from '../sync/group-offsets.ts'
 import { syncTopics, type TopicPlan } from '../sync/topics.ts'
 import { lostCopy } from '../topic-problems.ts'
@@ -131,6 +132,7 @@ async function checkGroups(
     ...neededTopics(topics, snapshot.leftOut, found).map(
       ({ why }) => `${why} The mirror's settings leave that topic out. To copy it, add it to --topics.`,
     ),
+    ...unmovedRemarks(shareGroupsIn(found)),
   )
   const groups = filterOffsets(offsets, ({ topic }) => topics.has(topic))
   const idsOf = (fits: (group: (typeof all)[number]) => boolean): string[] =>
@@ -141,11 +143,6 @@ async function checkGroups(
     report.staysBehind,
     idsOf(({ groupId }) => !mirror.takesGroup(groupId)),
     (list) => `The mirror's settings leave out these groups: ${list}.`,
-  )
-  addListed(
-    report.staysBehind,
-    idsOf(({ type }) => type === 'Share'),
-    (list) => `This cluster has no share groups, so ${list} cannot move.`,
   )
   addListed(
     report.remarks,

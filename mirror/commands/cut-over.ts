@@ -20,6 +20,7 @@ import { command as commandText, listed, problem } from '../problems.ts'
 import { readTopics, readTopicsOrThrow } from '../read-topics.ts'
 import { offsetSums } from '../readers.ts'
 import { appendOne, withLeader } from '../requests.ts'
+import { notedShareGroups, unmovedRemarks } from '../share-groups.ts'
 import { NOT_RUNNING, runningNodes } from '../status.ts'
 import { syncAcls } from '../sync/acls.ts'
 import {
@@ -106,7 +107,14 @@ async function move(
   const planned = comparison.remarks
   const result = () => ({
     groups,
-    remarks: [...new Set([...planned, ...comparison.remarks, ...remarks])],
+    remarks: [
+      ...new Set([
+        ...planned,
+        ...comparison.remarks,
+        ...remarks,
+        ...unmovedRemarks(notedShareGroups(mirror)),
+      ]),
+    ],
     doubtfulGroups: comparison.doubtfulGroups,
     trimmed: comparison.trims.map(partitionName),
   })

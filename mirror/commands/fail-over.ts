@@ -8,6 +8,7 @@ import { measureLag } from '../lag.ts'
 import type { Mirror } from '../mirror.ts'
 import { type EndedNote, type LagSnapshot, partitionKey } from '../notes.ts'
 import { command as commandText, FAIL_OVER_RUNBOOK, listed, problem, toolHere } from '../problems.ts'
+import { notedShareGroups, unmovedRemarks } from '../share-groups.ts'
 import { filterOffsets, type Groups, readGroups } from '../sync/group-offsets.ts'
 import { NO_GROUPS } from '../sync/groups.ts'
 import { keptRecordsRemarks } from '../sync/log-starts.ts'
@@ -174,6 +175,7 @@ function remarksOn({ mirror, snapshot, chosen, chooses }: CommandContext, found:
     copiedAtMs === null
       ? 'No group offsets were copied. Each group begins where its auto.offset.reset says.'
       : `The groups have their offsets of ${new Date(copiedAtMs).toISOString()}, so they process the later records again. A group that is younger has no offsets here.`,
+    ...unmovedRemarks(notedShareGroups(mirror)),
     'Each partition was copied separately. So one of the last transactions may be whole in one partition and missing in another.',
     ...(snapshot.sourceFailure
       ? []

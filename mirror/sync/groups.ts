@@ -9,6 +9,7 @@ import type { Mirror } from '../mirror.ts'
 import { type GroupsNote, partitionKey } from '../notes.ts'
 import { atSource, listed, sourceError } from '../problems.ts'
 import { readTopicsOrThrow } from '../read-topics.ts'
+import { shareGroupsToNote } from '../share-groups.ts'
 import { type Offsets, offsetsOf, SHORT_TIMEOUT } from '../topic-admin.ts'
 import { lateWrites } from '../topic-problems.ts'
 import { hasEnded, isLinked, partitionsOf, type TopicPair } from '../topics.ts'
@@ -65,7 +66,11 @@ export class GroupSync {
     this.#known = [...groups.keys(), ...theirs.failures.keys()]
     const present = offsetLookup((await readGroups(mirror, target)).offsets)
     const missing = [...filterOffsets(groups, (one, group) => !present(group, one)).keys()]
-    await changeNote(mirror, () => ({ count: groups.size, missing }))
+    await changeNote(mirror, ({ shareGroups }) => ({
+      count: groups.size,
+      missing,
+      shareGroups: shareGroupsToNote(theirs, shareGroups),
+    }))
 
     const lacking = groups.size + early.length === 0 ? [] : await this.#waitFor(pairs, goals, stopped)
     lacking.push(...all.filter((pair) => lateWrites(mirror, pair, goals).length > 0).map(({ name }) => name))

@@ -1,4 +1,5 @@
 import { deleteGroup } from '../../client/admin/groups.ts'
+import { alterShareGroupOffsets, listShareGroupOffsets } from '../../client/admin/share-groups.ts'
 import { createPartitions, deleteTopics } from '../../client/admin/topic-changes.ts'
 import { Consumer } from '../../client/consumer/consumer.ts'
 import { Producer } from '../../client/producer/producer.ts'
@@ -36,6 +37,31 @@ test('check says what the copy needs and what stays behind, and changes nothing'
   await expect(two.run('cut-over', { topics: ['order'] })).rejects.toThrow(
     'Its topics are: _schemas, orders.',
   )
+})
+
+test('check and fail-over name a share group, whose position the advice sets', async () => {
+  const two = await twoClusters()
+  await two.source.create('jobs')
+  await two.source.write('jobs', 'done')
+  await two.source.commit('shop', 'jobs', 1)
+  const finishedMs = Date.now()
+  await waitUntil(() => Date.now() > finishedMs, 'the next millisecond')
+  await two.source.write('jobs', 'waiting')
+  await alterShareGroupOffsets(two.source.client, 'mail', [{ topic: 'jobs', partition: 0, startOffset: 1 }])
+  const NAMED = /positions and settings of these share groups: mail\./
+  expect((await two.run('check')).staysBehind[0]).toMatch(NAMED)
+  two.start()
+  await two.copied('jobs')
+  await two.until(({ groups }) => groups.copiedAtMs !== null)
+  expect((await two.run('cut-over', { dryRun: true })).remarks.join()).toMatch(NAMED)
+  await two.source.brokers.stop()
+  const remark = (await two.run('fail-over')).remarks.find((one) => NAMED.test(one))!
+  const typed = remark
+    .replace('GROUP', 'mail')
+    .replace('TOPIC', 'jobs')
+    .replace('TIME', new Date(finishedMs + 1).toISOString())
+  await followTool(two.target, typed, 'kafka-share-groups')
+  expect(await listShareGroupOffsets(two.target.client, 'mail')).toMatchObject([{ startOffset: 1, lag: 1 }])
 })
 
 test('check names an advertised address that it cannot reach', async () => {
