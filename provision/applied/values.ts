@@ -1,6 +1,7 @@
 /** Turns cluster.yaml into a flat list of what it wants of the hosts, so that two versions can be compared key by key. */
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { COMPANIONS } from '../cluster-file/companions/list.ts'
+import { groupSettingsOf } from '../cluster-file/queues.ts'
 
 /** The keys are paths such as `broker.settings.log.retention.hours`, `nodes.2.rack` and `users.shop`. */
 export type Values = Readonly<Record<string, string>>
@@ -27,6 +28,9 @@ export function valuesOf(file: ClusterFile): Values {
     teams: byName(file.teams),
     proxy: file.proxy,
     topics,
+    queues: Object.fromEntries(
+      Object.entries(file.queues ?? {}).map(([name, queue]) => [name, groupSettingsOf(name, queue)]),
+    ),
     ...Object.fromEntries(Object.entries(file).filter(([key]) => COMPANIONS.some(({ keys }) => key in keys))),
     ui: ui && { ...ui, tls: ui.tls && 'your own certificate' },
     bucket: file.bucket && {
@@ -49,7 +53,8 @@ export function valuesOf(file: ClusterFile): Values {
 export function changesByApply(applied: Values, wanted: Values): ValueChange[] {
   return changesBetween(applied, wanted).filter(
     ({ key, after }) =>
-      after !== null || !/^(release|security|users|topics|kafkaUser)\b|^nodes\.\d+\.encrypt$/.test(key),
+      after !== null ||
+      !/^(release|security|users|topics|queues|kafkaUser)\b|^nodes\.\d+\.encrypt$/.test(key),
   )
 }
 

@@ -41,7 +41,9 @@ import { lookAtSettings } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
 import { UNITS, lookAtUnits, startedSettings, unitStates, type UnitStates } from '../steps/units.ts'
 import { lookAtUser } from '../steps/user.ts'
-import { copiedOn, lookAtUsers, type UsersLook } from '../steps/users.ts'
+import { QUEUES_FEATURE } from '../release/features.ts'
+import { queuesInUse } from '../steps/kept-queues.ts'
+import { copiedOn, lookAtUsers, queuesOn, type UsersLook } from '../steps/users.ts'
 import { lookAtBucket, lookAtBucketFiles } from '../steps/bucket.ts'
 import { COMPANIONS, COMPANION_NAMES, type CompanionName } from '../cluster-file/companions/list.ts'
 import { readOn } from '../steps/companions/host.ts'
@@ -116,7 +118,8 @@ export async function lookAtCluster(
     if (lacksTiering) refuseTieredTopics(id, view?.image, await tieredOn(hosts))
     if (lacks.includes('mirror')) refuseMirroredTopics(id, view?.image)
     const lacked = COMPANIONS.filter(({ name }) => lacks.includes(name) && host.companions?.[name])
-    refuseLostServices(id, await servicesInUse([host], lacked))
+    const queues = lacks.includes(QUEUES_FEATURE) ? (await queuesInUse([host], id, file)).lost : []
+    refuseLostServices(id, [...(await servicesInUse([host], lacked)), ...queues])
   }
   const due = looks.flatMap(({ changes }) => changes.map(({ pending }) => pending))
   const unnamedKeys = checkKmsKeys(file, view, due)
@@ -145,7 +148,16 @@ export async function lookAtCluster(
     step: 'anonymous',
     pending,
   }))
-  const users = lookAtUsers(hosts, file, view?.image, await copiedOn(hosts, view?.image))
+  const [copied, groups] = await Promise.all([
+    copiedOn(hosts, view?.image),
+    queuesOn(hosts, file, view?.image),
+  ])
+  // A run that brings the release with share groups must not tell the operator to upgrade.
+  const getsQueues =
+    groups?.isServed === false &&
+    !hosts.some(({ release }) => release.lacks?.includes(QUEUES_FEATURE)) &&
+    due.some(({ kind }) => kind === 'release')
+  const users = lookAtUsers(hosts, file, view?.image, copied, getsQueues ? undefined : groups)
   const rights = users.pending.map((pending): PlannedChange => ({ host: hosts[0]!, step: 'users', pending }))
   const companionRemarks = [...companions.flatMap(({ remarks }) => remarks), ...(bucket.remarks ?? [])]
   const ofBucket = (['probe', 'secrets'] as const).flatMap((step) =>

@@ -253,7 +253,8 @@ export class RecordedRun {
     const record = isNews ? withRun(this.record, run, this.#made) : this.record
     if (isNews) await checkout.remember([run], 'file', 'release')
     const setGuard = isDone && (await this.#isBackWithOldKits(releases)) ? liftGuard : guard
-    const setsUsers = this.#applies === ALL || ['add-user', 'remove-user', 'upgrade'].includes(this.#verb)
+    const setsUsers =
+      this.#applies === ALL || ['add-user', 'add-queue', 'remove-user', 'upgrade'].includes(this.#verb)
     const managed = isDone && setsUsers ? ((await fileOnDisk(this.#file)) ?? this.#file) : undefined
     const written = await Promise.allSettled(
       this.#nodes.map(async (node) => {

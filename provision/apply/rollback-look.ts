@@ -1,7 +1,7 @@
 /** Finds what a rollback would do. It changes nothing: the preview ends here. */
 import { ISSUERS_SETTING } from '../../broker/security/sasl/issuers.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
-import { COMPANIONS, COMPANION_NAMES, type Listed } from '../cluster-file/companions/list.ts'
+import { COMPANIONS, COMPANION_NAMES } from '../cluster-file/companions/list.ts'
 import { addedMetricsPort } from '../cluster-file/console.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'
@@ -15,7 +15,7 @@ import { maskValue } from '../operator/secrets.ts'
 import type { Pending } from '../plan/difference.ts'
 import { differingKeys } from '../plan/settings-in-effect.ts'
 import { risksFrom, withOverrides, type Risk, type Settings, type Weakening } from '../plan/weakening.ts'
-import { lackedBy } from '../release/features.ts'
+import { lackedBy, QUEUES_FEATURE } from '../release/features.ts'
 import type { Release } from '../release/release.ts'
 import { isHalfWay, rollbackTarget, type HostReleases } from '../release/rollback-target.ts'
 import { addressesOf } from '../steps/addresses.ts'
@@ -25,7 +25,8 @@ import { hasKept, keptHost, usedBy } from '../steps/kept-host.ts'
 import { filesOfRelease } from '../steps/files.ts'
 import { refuseMirroredTopics } from '../steps/kept-mirror.ts'
 import { refuseStrandedReplicas } from '../steps/kept-processes.ts'
-import { lostServicesText, servicesInUse } from '../steps/kept-services.ts'
+import { NO_QUEUES, queuesInUse } from '../steps/kept-queues.ts'
+import { lostServicesText, servicesInUse, type Service } from '../steps/kept-services.ts'
 import { ignoredKeys, keysKnownTo } from '../steps/kept-settings.ts'
 import { lacksSignOn } from '../steps/kept-sign-on.ts'
 import { refuseUnknownTiering } from '../steps/kept-tiering.ts'
@@ -69,7 +70,7 @@ export interface RollbackLook {
   readonly look: ClusterLook
   readonly notice: RollbackNotice
   /** The services in use that the release lacks. */
-  readonly lostServices: readonly Listed[]
+  readonly lostServices: readonly Service[]
 }
 
 /** Throws ProvisionError if there is no release to go back to, or if the cluster would be less safe with it. */
@@ -116,16 +117,21 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
   await refuseStrandedReplicas(holder, release, places, view?.image)
   await refuseUnknownTopicKeys(holder, release, view?.image)
   await refuseUnknownTiering(holder, release, view?.image, await tieredOn(nodes))
-  const lacks = await lackedBy(filesOfRelease(holder.host, release), [...COMPANION_NAMES, 'sign-on', 'proxy'])
+  const lacks = await lackedBy(filesOfRelease(holder.host, release), [
+    ...COMPANION_NAMES,
+    'sign-on',
+    'proxy',
+    QUEUES_FEATURE,
+  ])
   if (lacks.includes('sign-on') && present.some((settings) => settings.has(ISSUERS_SETTING)))
     throw lacksSignOn(release)
   if (lacks.includes('proxy') && file?.proxy !== undefined)
     remarks.push(`release ${release} does not use the proxy, so alerts and logins with oauth may fail`)
-  const lostServices = await servicesInUse(
-    nodes,
-    COMPANIONS.filter(({ name }) => lacks.includes(name)),
-  )
+  const queues = lacks.includes(QUEUES_FEATURE) ? await queuesInUse(nodes, release, file) : NO_QUEUES
+  const lacked = COMPANIONS.filter(({ name }) => lacks.includes(name))
+  const lostServices = [...(await servicesInUse(nodes, lacked)), ...queues.lost]
   if (lostServices.length > 0) remarks.push(lostServicesText(release, lostServices))
+  remarks.push(...queues.remarks)
   if (lacks.includes('mirror')) {
     refuseMirroredTopics(release, view?.image)
     if (file?.mirror !== undefined && view?.image === undefined)

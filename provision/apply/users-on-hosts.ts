@@ -18,17 +18,17 @@ import { CLIENTS } from '../plan/security.ts'
 import { ownTrust } from '../steps/client-certificates.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
 import type { PlannedHost } from '../steps/services.ts'
-import { copiedOn, imageOn, send } from '../steps/users.ts'
+import { copiedOn, imageOn, send, shareGroupsOn } from '../steps/users.ts'
 import { lacksPassword, usesPassword } from '../users/differences.ts'
 import { addFirstUser, type Credentials } from '../users/manage.ts'
 import { changeInSteps, isSecure, type UserCluster } from '../users/user-cluster.ts'
 import { replaceFile } from './file-edit.ts'
 import type { HostsOptions } from './planned-hosts.ts'
-import { whileRecorded } from './recorded-run.ts'
+import { below, whileRecorded } from './recorded-run.ts'
 import { withHosts } from './with-hosts.ts'
 import { registryOf } from './registry-address.ts'
 
-/** `verb` is for the locks and the audit log. `user` is the user whom the verb changes. */
+/** `verb` is for the locks and the audit log. `user` is the user or the queue that the verb changes. */
 export function withUsersOnHosts<T>(
   target: HostsTarget,
   options: HostsOptions & {
@@ -50,6 +50,10 @@ export function withUsersOnHosts<T>(
       if (options.verb === 'add-user') {
         await run.refuseStaleFile((key) => key === user)
         run.applies((key) => key === user)
+      }
+      if (options.verb === 'add-queue') {
+        await run.refuseStaleFile(below(`queues.${options.user}`))
+        run.applies(below(`queues.${options.user}`))
       }
       return perform(assertLocked)
     })
@@ -129,6 +133,7 @@ function usersOnHosts(
     howToSecure: 'npm run provision -- secure',
     image: () => imageOn(hosts),
     copiedAcls: (image) => copiedOn(hosts, image),
+    shareGroups: (queues) => shareGroupsOn(hosts, queues),
     trust: () => (file.tls === undefined ? trustOf(hosts) : ownTrust(file.tls)),
     registry: () => registryOf(target, hosts),
     issue(user) {
@@ -139,13 +144,13 @@ function usersOnHosts(
         return pem
       })
     },
-    async edit(change) {
+    async edit(change, key = 'users') {
       // A cluster may have only an inventory.
       if (target.clusterFile === undefined) return
       const text = change(decodeText(await readFile(file.path)))
       parseClusterFile(text, file.path, file.environment)
       await replaceFile(file.path, text)
-      progress.line(`  changed users in ${path.basename(file.path)}`)
+      progress.line(`  changed ${key} in ${path.basename(file.path)}`)
     },
     change: (changes) =>
       withAudit(

@@ -17,6 +17,7 @@ import { environmentsOf, inEnvironment } from './environments.ts'
 import type { ListenerPlace, ListenerSettings } from './listeners.ts'
 import type { SecurityMode, TlsFiles, TopicSettings, UserSettings, UsersFile } from './security.ts'
 import type { Oauth, TeamSettings } from './oauth.ts'
+import { withQueues, type QueueSettings } from './queues.ts'
 import { parseYaml, type Mistake, type YamlSource } from './yaml-source.ts'
 import { withPrefix, type BucketSettings } from './bucket.ts'
 import type { SchemasSettings } from './companions/schemas.ts'
@@ -38,6 +39,8 @@ export interface ClusterFile {
   readonly security?: SecurityMode
   readonly users?: Readonly<Record<string, UserSettings>>
   readonly topics?: Readonly<Record<string, TopicSettings>>
+  /** Their topics and permissions are in `topics` and `users` too. */
+  readonly queues?: Readonly<Record<string, QueueSettings>>
   readonly oauth?: Oauth
   readonly teams?: Readonly<Record<string, TeamSettings>>
   readonly proxy?: ProxySettings
@@ -211,7 +214,7 @@ const ANY_ISSUER = { issuer: 'any', audience: 'any', jwksUrl: 'https://login.exa
 
 /** Reads the users.yaml of the cluster on this machine. Throws ClusterFileError. */
 export function parseUsersFile(text: string, file: string): UsersFile {
-  return { ...partOf(text, file, ['users', 'topics', 'oauth', 'teams']), path: file }
+  return { ...partOf(text, file, ['users', 'topics', 'queues', 'oauth', 'teams']), path: file }
 }
 
 /** Reads the alerts.yaml of the cluster on this machine, which has only the key `alerts`. Throws ClusterFileError. */
@@ -236,8 +239,17 @@ export function partOf(text: string, file: string, keys: readonly string[]): Che
 
 /** Returns why a user cannot have this name or these rights. Undefined if the user can. */
 export function userProblem(name: string, user: UserSettings): string | undefined {
+  return problemIn({ users: { [name]: user }, oauth: ANY_ISSUER })
+}
+
+/** Returns why a queue cannot have this name or these settings. Undefined if it can. */
+export function queueProblem(name: string, queue: QueueSettings): string | undefined {
+  return problemIn({ queues: { [name]: queue } })
+}
+
+function problemIn(part: object): string | undefined {
   try {
-    parseUsersFile(JSON.stringify({ users: { [name]: user }, oauth: ANY_ISSUER }), '')
+    parseUsersFile(JSON.stringify(part), '')
     return undefined
   } catch (error) {
     if (error instanceof ClusterFileError) return error.mistakes.map(({ message }) => message).join('\n')
@@ -252,7 +264,7 @@ function checkedOf(source: YamlSource): Checked {
   const checked = source.value as Checked
   const broken = ruleMistakes(checked, source)
   if (broken.length > 0) throw new ClusterFileError(broken)
-  return checked
+  return withQueues(checked)
 }
 
 async function textOf(file: string): Promise<string> {

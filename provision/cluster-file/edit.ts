@@ -1,5 +1,5 @@
 /**
- * Changes settings, `release`, `security`, `broker.processes`, `mirror` and users in the text of a cluster.yaml. All other lines stay as they
+ * Changes settings, `release`, `security`, `broker.processes`, `mirror`, queues and users in the text of a cluster.yaml. All other lines stay as they
  * are. The result is compared with the document as YAML reads it. So if this code does not understand a layout, it refuses the
  * change and never damages the file.
  */
@@ -8,7 +8,9 @@ import { isDeepStrictEqual } from 'node:util'
 import { isMap, isScalar, parseDocument, type Document, type Pair, type YAMLMap } from 'yaml'
 
 import type { MirrorSettings } from './companions/mirror.ts'
-import { othersAt, placeInText, placeOfOverride } from './environments.ts'
+import type { ClusterFile } from './cluster-file.ts'
+import { inEnvironment, othersAt, placeInText, placeOfOverride } from './environments.ts'
+import type { QueueSettings } from './queues.ts'
 import type { SecurityMode, UserSettings } from './security.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import {
@@ -24,6 +26,7 @@ import {
   withoutFlowItem,
   withoutLines,
 } from './yaml-edit.ts'
+import { parseYaml } from './yaml-source.ts'
 
 /** The new value of a setting. Without a value, the setting goes back to its default. */
 export interface SettingChange {
@@ -132,6 +135,48 @@ export function withUser(
   )
 }
 
+/** Returns the text with a new queue, which has no mappings. With environments, only this one gets it. Throws ProvisionError. */
+export function withQueue(
+  text: string,
+  name: string,
+  queue: QueueSettings,
+  file: string,
+  environment?: string,
+): string {
+  const place = environment === undefined ? ['queues'] : placeOfOverride(environment, ['queues'])
+  const after = withEntry(text, place, name, entryText(queue))
+  if (after !== undefined) return after
+  throw new ProvisionError(
+    `${file}: a program cannot add a queue in its layout. Write "${name}: ${entryText(queue)}" under ${place.join('.')}, and run this again`,
+  )
+}
+
+/** Returns the text in which no queue names this user. Throws ProvisionError. */
+export function withoutUserInQueues(text: string, user: string, file: string, environment?: string): string {
+  const { queues = {} } = inEnvironment(parseYaml(text, file), environment).value as Pick<
+    ClusterFile,
+    'queues'
+  >
+  let after = text
+  for (const [name, queue] of Object.entries(queues)) {
+    for (const list of (['workers', 'producers'] as const).filter((one) => queue[one]?.includes(user))) {
+      const path = ['queues', name, list]
+      const place = placeInText(meaningOf(text), environment, path).slice(0, -1).map(String)
+      const others = `[${queue[list]!.filter((one) => one !== user)
+        .map(scalarText)
+        .join(', ')}]`
+      const isShared = othersAt(meaningOf(text), environment, path).length > 0
+      const next = isShared ? undefined : withEntry(after, place, list, others)
+      if (next === undefined)
+        throw new ProvisionError(
+          `${file}: remove ${user} from ${[...place, list].join('.')} by hand, and run this again`,
+        )
+      after = next
+    }
+  }
+  return after
+}
+
 /** Returns the text without a user's entry. Throws ProvisionError. */
 export function withoutUser(text: string, name: string, file: string, environment?: string): string {
   const sharing = othersAt(meaningOf(text), environment, ['users', name])
@@ -153,7 +198,11 @@ export function withoutUser(text: string, name: string, file: string, environmen
 
 /** A user's entry as YAML on one line: `{ write: [orders], read: ["payments-*"] }`. */
 export function userText(user: UserSettings): string {
-  const fields = Object.entries({ ...user }).map(
+  return entryText(user)
+}
+
+function entryText(entry: object): string {
+  const fields = Object.entries(entry as Readonly<Record<string, string | number | boolean | string[]>>).map(
     ([key, value]) =>
       `${key}: ${typeof value === 'object' ? `[${value.map(scalarText).join(', ')}]` : value}`,
   )

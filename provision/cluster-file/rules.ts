@@ -15,6 +15,7 @@ import type { Checked } from './cluster-file.ts'
 import { disksProblem, ONE_VOLUME_ON_AWS } from './disks.ts'
 import { checkListeners } from './listeners.ts'
 import { processesProblem } from './processes.ts'
+import { checkQueues } from './queues.ts'
 import { checkSecurity, securityProblem } from './security.ts'
 import { pathText, type Mistake, type ValuePath, type YamlSource } from './yaml-source.ts'
 import { BUCKET_SETTINGS, checkBucket } from './bucket.ts'
@@ -35,6 +36,7 @@ export function ruleMistakes(file: Checked, source: YamlSource): Mistake[] {
   checkListeners(file, report)
   checkProcesses(file, report)
   checkSecurity(file, report)
+  checkQueues(file, report)
   checkCompanions(file, report)
   checkBucket(file, report)
   return mistakes

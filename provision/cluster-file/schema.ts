@@ -40,6 +40,8 @@ function validatorFor(document: unknown): ValidateFunction {
     for (const key of Object.keys(part ?? {})) usedKeys.add(key)
   // A team has the permissions of a user.
   if (usedKeys.has('teams')) usedKeys.add('users')
+  // A queue has the fields of a topic.
+  if (usedKeys.has('queues')) usedKeys.add('topics')
   if (validator === undefined || usedKeys.size > before) {
     const properties = Object.entries(schema.properties!).map(([key, part]) => [
       key,

@@ -6,6 +6,7 @@ import { checkTopicConfigs } from '../../broker/config/topic-config.ts'
 import { checkNewTopicName, plainName } from '../../broker/metadata/topic-names.ts'
 import type { Checked, ClusterFile } from './cluster-file.ts'
 import { checkOauth } from './oauth.ts'
+import { topicsOfQueue } from './queues.ts'
 import type { ValuePath } from './yaml-source.ts'
 
 /** `optional` also lets in clients without TLS or without a login, while the clients of a running cluster change over. */
@@ -20,7 +21,7 @@ export interface UserSettings {
   readonly write?: readonly string[]
   /** Topics. */
   readonly read?: readonly string[]
-  /** Consumer groups. By default, a user with `read` has the group that is named like the user. */
+  /** Consumer groups and share groups. By default, a user with `read` has the group that is named like the user. */
   readonly groups?: readonly string[]
   /** Transactional ids. */
   readonly transactions?: readonly string[]
@@ -64,7 +65,10 @@ export interface TlsFiles {
 }
 
 /** What the verbs for users read. The cluster on this machine has a file with only these keys. */
-export type UsersFile = Pick<ClusterFile, 'path' | 'environment' | 'users' | 'topics' | 'oauth' | 'teams'>
+export type UsersFile = Pick<
+  ClusterFile,
+  'path' | 'environment' | 'users' | 'topics' | 'queues' | 'oauth' | 'teams'
+>
 
 export const LOGIN_SETTING = 'encryption.aws.login.file'
 /** Where a node on AWS has the credentials of its role. */
@@ -187,27 +191,38 @@ function checkApplications({ users = {} }: Checked, report: Report): void {
   }
 }
 
-function checkTopics({ topics = {}, nodes }: Checked, report: Report): void {
+function checkTopics({ topics = {}, queues = {}, nodes }: Checked, report: Report): void {
   const seen = new Map<string, string>()
+  const faulty = new Set<unknown>()
   const check = (path: ValuePath, rule: () => void): void => {
     try {
       rule()
     } catch (error) {
       report(path, (error as Error).message)
+      faulty.add(path[1])
     }
   }
-  for (const [name, { replicas = 1, settings = {} }] of Object.entries(topics)) {
-    check(['topics', name], () => checkNewTopicName(name))
-    if (name.startsWith('__'))
-      report(['topics', name], "names that begin with __ are for the brokers' own topics")
-    const twin = seen.get(plainName(name))
-    if (twin !== undefined)
-      report(['topics', name], `collides with ${twin}: Kafka takes . and _ for the same`)
+  const entries = [
+    ...Object.entries(topics).map(([name, topic]) => [['topics', name], name, topic] as const),
+    ...Object.entries(queues).map(([name, queue]) => [['queues', name], name, queue] as const),
+  ]
+  const checkName = (place: ValuePath, name: string): void => {
+    check(place, () => checkNewTopicName(name))
+    if (name.startsWith('__')) report(place, "names that begin with __ are for the brokers' own topics")
+    const twin = seen.get(plainName(name)) ?? name
+    if (twin !== name) report(place, `collides with ${twin}: Kafka takes . and _ for the same`)
     seen.set(plainName(name), name)
+  }
+  for (const [place, name, { replicas = 1, settings = {} }] of entries) {
+    checkName(place, name)
     if (replicas > nodes.length)
-      report(['topics', name, 'replicas'], `${replicas} is more than the number of nodes, ${nodes.length}`)
+      report([...place, 'replicas'], `${replicas} is more than the number of nodes, ${nodes.length}`)
     for (const [key, value] of Object.entries(settings))
-      check(['topics', name, 'settings', key], () => checkTopicConfigs([[key, String(value)]]))
+      check([...place, 'settings', key], () => checkTopicConfigs([[key, String(value)]]))
+  }
+  for (const [name, queue] of Object.entries(queues)) {
+    const [, deadLetters] = topicsOfQueue(name, queue)
+    if (deadLetters !== undefined && !faulty.has(name)) checkName(['queues', name], deadLetters)
   }
 }
 

@@ -15,7 +15,7 @@ import type { Node } from '../hosts/node.ts'
 /** The tool's exit code for a command that it does not know. */
 const WRONG_WORDS = 2
 
-class OlderRelease extends ProvisionError {}
+export class OlderRelease extends ProvisionError {}
 
 /**
  * Removes a setting that was changed while brokers ran, so that their files count again. `broker` is "" for all

@@ -123,7 +123,9 @@ async function settingsOf(cluster: LocalCluster, alerts = NO_ALERTS): Promise<Co
       ...(urls && { bucketMetricsUrls: urls }),
     }
   })
-  const usersFile = security && (await (await import('./users-local.ts')).readUsersFile(cluster))
+  const usersFile = cluster.appliesUsersFile
+    ? await (await import('./users-local.ts')).wantedHere(cluster)
+    : undefined
   // `ensureCompanions` reports a mistake in services.yaml.
   const mirror = (await wishedHere(cluster).catch(() => undefined))?.get(MIRROR)?.wishes as
     | MirrorWishes

@@ -3,7 +3,8 @@
  *
  *   cluster.json              the marker: what this folder is, the brokers and their ports, where they listen for others
  *   metadata.db*              the cluster's metadata, one file shared by the brokers
- *   users.yaml, certificates/ only if the cluster is secure
+ *   users.yaml                only if the cluster is secure or has queues
+ *   certificates/             only if the cluster is secure
  *   console/                  the settings, output and history of the console
  *   services.yaml             the other companions that it must run; each has a folder brokerkit-NAME/
  *   master-keys/              only if topics are encrypted
@@ -14,10 +15,12 @@
  *
  * A folder without a valid marker is never changed, except that an empty one can become a cluster's folder.
  */
+import { existsSync, readFileSync } from 'node:fs'
 import { chmod, mkdir, readFile, readdir } from 'node:fs/promises'
 import path from 'node:path'
 
 import { replaceFile, isLeftOf } from '../../common/runtime/replace-file.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { portOfBroker } from '../../broker/config/node-brokers.ts'
 import { readClientTls, type Route } from '../on-host/broker-route.ts'
 import type { Oauth } from '../cluster-file/oauth.ts'
@@ -30,6 +33,8 @@ export const CLUSTER_NAME = 'local'
 export const BROKER_COUNT = 3
 export const DEFAULT_PORT = 9092
 export const DEFAULT_FOLDER = '.brokerkit/local'
+/** How a users.yaml begins that brokerkit has made. */
+export const USERS_FILE_TITLE = '# The keys users, topics'
 
 /** The listener for containers and other machines. */
 export const FOR_OTHERS = 'OTHERS'
@@ -109,6 +114,16 @@ export class LocalCluster {
 
   get usersFile(): string {
     return path.join(this.folder, 'users.yaml')
+  }
+
+  /** Whether `apply` reads users.yaml. In a cluster that is not secure, it may be the operator's own file. */
+  get appliesUsersFile(): boolean {
+    return this.security !== undefined || /^[^#\n]*\bqueues["']?:/m.test(this.usersText)
+  }
+
+  /** Empty if there is no users.yaml. */
+  get usersText(): string {
+    return existsSync(this.usersFile) ? decodeText(readFileSync(this.usersFile)) : ''
   }
 
   get recipientsFile(): string {

@@ -100,8 +100,9 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
       await options.progress.step('health', (result) => checkHealth(cluster, result))
     }
     const brokers = await pids(cluster)
-    const users =
-      cluster.security && (await (await import('./users-local.ts')).applyUsers(cluster, options.progress))
+    const users = cluster.appliesUsersFile
+      ? await (await import('./users-local.ts')).applyUsers(cluster, options.progress)
+      : undefined
     const secrets = await backup?.keepSecretsHere(cluster)
     const page = await ensureConsole(cluster, options.progress)
     const ofCompanions = await ensureCompanions(cluster, options.progress)
@@ -129,12 +130,13 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
   })
 }
 
-/** Only a secure cluster loads the code for certificates, which takes a while. Only it has a users.yaml that names keys. */
+/** Only a secure cluster loads the code for certificates, which takes a while. */
 async function secretsDue(cluster: LocalCluster): Promise<readonly DueFile[]> {
-  if (cluster.security === undefined) return []
-  const { dueCertificates } = await import('./certificates-local.ts')
+  if (!cluster.appliesUsersFile) return []
+  const certificates =
+    cluster.security && (await (await import('./certificates-local.ts')).dueCertificates(cluster))
   const { dueMasterKeys } = await import('./master-keys-local.ts')
-  return [...(await dueCertificates(cluster)), ...(await dueMasterKeys(cluster))]
+  return [...(certificates ?? []), ...(await dueMasterKeys(cluster))]
 }
 
 function assertPort(cluster: LocalCluster, port: number | undefined): void {
@@ -159,7 +161,9 @@ export async function planLocal(options: Omit<ProvisionLocalOptions, 'cancel'>):
   const { stopped, elsewhere, switches, reason } = await options.progress.step('preflight', (result) =>
     look(cluster, result),
   )
-  const users = cluster.security && (await (await import('./users-local.ts')).planUsers(cluster))
+  const users = cluster.appliesUsersFile
+    ? await (await import('./users-local.ts')).planUsers(cluster)
+    : undefined
   const changes = [
     ...(existing === undefined ? [`make ${cluster.folder}`] : []),
     ...(cluster.bucket && cluster.bucket.url !== existing?.bucket?.url

@@ -10,7 +10,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { runningBroker, stopBroker } from './broker-process.ts'
 import { stopConsole } from './console-local.ts'
 import { withFolderLock } from './folder-lock.ts'
-import { presentCluster, readLocalCluster } from './local-cluster.ts'
+import { presentCluster, readLocalCluster, USERS_FILE_TITLE } from './local-cluster.ts'
 import type { LocalCluster } from './local-cluster.ts'
 import { COMPANIONS } from '../cluster-file/companions/list.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
@@ -137,7 +137,8 @@ async function deleteOwn(cluster: LocalCluster, keepsKeys: boolean): Promise<str
     ...COMPANIONS.map((one) => cluster.companionFiles(one)).flatMap(({ folder, secrets }) =>
       existsSync(secrets) ? [folder] : [],
     ),
-    ...(wasSecure ? [cluster.usersFile, cluster.certificatesFolder] : []),
+    ...(wasSecure ? [cluster.certificatesFolder] : []),
+    ...(wasSecure || cluster.usersText.startsWith(USERS_FILE_TITLE) ? [cluster.usersFile] : []),
   ].map((file) => path.basename(file))
   const hasOwnKeys = existsSync(path.join(cluster.folder, MASTER_KEYS_FOLDER, '.gitignore'))
   if (hasOwnKeys && !keepsKeys) own.push(MASTER_KEYS_FOLDER)

@@ -10,21 +10,23 @@ import { systemClock } from '../../common/runtime/clock.ts'
 import { silentLogger } from '../../common/runtime/logger.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { CONSOLE_USER } from '../cluster-file/console.ts'
+import { readShareGroups, type ShareGroups } from '../on-host/queues.ts'
 import { carryOutRequest } from '../on-host/users.ts'
 import { replaceFile } from '../apply/file-edit.ts'
 import { parseUsersFile } from '../cluster-file/cluster-file.ts'
+import { topicsOfQueue } from '../cluster-file/queues.ts'
 import type { UsersFile } from '../cluster-file/security.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { silentProgress, type Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { BROKERS, CLIENTS } from '../plan/security.ts'
-import { differencesFrom, firstUserOf, remarksOn } from '../users/differences.ts'
+import { differencesFrom, firstUserOf, queueRemarks, remarksOn } from '../users/differences.ts'
 import { addFirstUser, type Credentials } from '../users/manage.ts'
 import { CONSOLE_GRANTS, serviceLogin, serviceUserChanges } from '../users/service-users.ts'
 import { changeInSteps, type UserCluster } from '../users/user-cluster.ts'
 import { settingsOf } from './broker-settings.ts'
 import { withFolderLock } from './folder-lock.ts'
-import { presentCluster, type LocalCluster } from './local-cluster.ts'
+import { presentCluster, USERS_FILE_TITLE, type LocalCluster } from './local-cluster.ts'
 import type { Grant } from '../plan/connect-rights.ts'
 import { withoutCanary } from '../../common/canary.ts'
 import { registryPortHere } from './registry-local.ts'
@@ -32,7 +34,7 @@ import { copiedIn, type CopiedAcls } from '../users/copied-acls.ts'
 
 const OPEN_TIMEOUT_MS = 10_000
 
-const NEW_FILE = `# The keys users, topics and oauth, as in cluster.yaml (docs/security/README.md). After a change: npm run provision
+const NEW_FILE = `${USERS_FILE_TITLE}, queues and oauth, as in cluster.yaml (docs/security/README.md). After a change: npm run provision
 users:
   admin: { admin: true }
 `
@@ -56,29 +58,40 @@ export interface UsersResult {
 
 /** Returns what `applyUsers` would do. */
 export async function planUsers(cluster: LocalCluster): Promise<UsersResult> {
-  const [file, image] = [await readUsersFile(cluster), await readImage(cluster)]
-  const copied = await copiedHere(cluster, image)
-  const changes = differencesFrom(file, image, true, copied).map(
+  const [file, image, isSecure] = [
+    await wantedHere(cluster),
+    await readImage(cluster),
+    cluster.security !== undefined,
+  ]
+  const [copied, groups] = [await copiedHere(cluster, image), await queuesHere(cluster, file, image)]
+  const changes = differencesFrom(file, image, isSecure, copied, groups).map(
     ({ kind, name, before, after }) => `change ${kind} ${name}: ${before ?? 'none'} → ${after ?? 'none'}`,
   )
-  const first = firstUserOf(file, image)
+  const first = isSecure ? firstUserOf(file, image) : undefined
   if (first !== undefined) return { changes: [...changes, `set the password of ${first}`], remarks: [] }
-  return { changes, remarks: remarksOn(file, image, true, copied) }
+  return { changes, remarks: [...remarksOn(file, image, isSecure, copied), ...queueRemarks(file, groups)] }
 }
 
-/** Makes a running secure cluster match its users.yaml. */
+/** Makes a running cluster match its users.yaml. */
 export async function applyUsers(cluster: LocalCluster, progress: Progress): Promise<UsersResult> {
   await ensureFile(cluster)
-  const users = await usersHere(cluster, progress)
+  const [users, file, isSecure] = [
+    await usersHere(cluster, progress),
+    await wantedHere(cluster),
+    cluster.security !== undefined,
+  ]
   const image = await users.image()
-  const copied = await copiedHere(cluster, image)
-  const due = differencesFrom(users.file, image, true, copied)
+  const [copied, groups] = [await copiedHere(cluster, image), await queuesHere(cluster, file, image)]
+  const due = differencesFrom(file, image, isSecure, copied, groups)
   await users.change(due)
-  const first = firstUserOf(users.file, image)
+  const first = isSecure ? firstUserOf(file, image) : undefined
   const firstUser = first === undefined ? undefined : await addFirstUser(users, first)
   return {
     changes: [...due.map(({ done }) => done), ...(firstUser?.changes ?? [])],
-    remarks: remarksOn(await readUsersFile(cluster), await users.image(), true, copied),
+    remarks: [
+      ...remarksOn(await wantedHere(cluster), await users.image(), isSecure, copied),
+      ...queueRemarks(file, groups),
+    ],
     ...(firstUser && { firstUser }),
   }
 }
@@ -118,24 +131,44 @@ async function usersHere(cluster: LocalCluster, progress: Progress): Promise<Use
       return image
     },
     copiedAcls: (image) => copiedHere(cluster, image),
+    shareGroups: (queues) =>
+      shareGroupsHere(cluster, queues).catch((error: Error) => {
+        throw new ProvisionError(
+          `the brokers do not answer: ${error.message} To start them: npm run provision`,
+        )
+      }),
     trust: () => readFile(cluster.certificates(cluster.brokers[0]!).trust, 'utf8'),
     async registry() {
       const port = await registryPortHere(cluster)
       return port === undefined ? undefined : { urls: [`http://127.0.0.1:${port}`] }
     },
     issue: async (user) => (await import('./certificates-local.ts')).issueForUser(cluster, user),
-    async edit(change) {
+    async edit(change, key = 'users') {
       await ensureFile(cluster)
       const text = change(await textOf(cluster))
       parseUsersFile(text, cluster.usersFile)
       await replaceFile(cluster.usersFile, text)
-      progress.line(`  changed users in ${cluster.usersFile}`)
+      progress.line(`  changed ${key} in ${cluster.usersFile}`)
     },
     async change(changes) {
       const route = await cluster.route()
       return changeInSteps(progress, changes, ({ request }) => carryOutRequest(route, request))
     },
   }
+}
+
+async function shareGroupsHere(cluster: LocalCluster, queues: readonly string[]): Promise<ShareGroups> {
+  return readShareGroups(await cluster.route(), queues)
+}
+
+/** Undefined if the file has no queues, or if the brokers do not answer. */
+async function queuesHere(
+  cluster: LocalCluster,
+  { queues = {} }: UsersFile,
+  image: MetadataImage | undefined,
+): Promise<ShareGroups | undefined> {
+  if (!image?.brokers.size || Object.keys(queues).length === 0) return undefined
+  return shareGroupsHere(cluster, Object.keys(queues)).catch(() => undefined)
 }
 
 function copiedHere(cluster: LocalCluster, image: MetadataImage | undefined): Promise<CopiedAcls> {
@@ -146,6 +179,19 @@ function copiedHere(cluster: LocalCluster, image: MetadataImage | undefined): Pr
 
 export async function readUsersFile(cluster: LocalCluster): Promise<UsersFile> {
   return parseUsersFile(await textOf(cluster), cluster.usersFile)
+}
+
+/** What `apply` takes from users.yaml. A cluster that is not secure gets only the queues, with their topics. */
+export async function wantedHere(cluster: LocalCluster): Promise<UsersFile> {
+  const file = await readUsersFile(cluster)
+  if (cluster.security !== undefined) return file
+  const { path, queues = {}, topics = {} } = file
+  const names = Object.entries(queues).flatMap(([name, queue]) => topicsOfQueue(name, queue))
+  return {
+    path,
+    queues,
+    topics: Object.fromEntries(Object.entries(topics).filter(([name]) => names.includes(name))),
+  }
 }
 
 async function textOf({ usersFile }: LocalCluster): Promise<string> {

@@ -9,6 +9,8 @@
  *   alter                           changes many settings; stdin: SettingsToAlter
  *   reassign                        assigns other replicas; stdin: {"topic": {"0": [4, 2, 3]}}
  *   users                           changes rights, a password or a topic; stdin: AdminRequest
+ *   queues                          like users, for the requests of queues, which earlier releases would misread
+ *   share-groups                    prints the ShareGroups; stdin: the names of queues, ["jobs"]
  *   copied-acls                     prints the ACLs that a mirror has created
  *   clients                         prints the ClientList; stdin: a topic, or nothing
  *   disk-use                        prints the DiskUse of each of these brokers; with their ids on stdin, [1, 2], of their nodes
@@ -96,11 +98,22 @@ program
 
 program
   .command('users')
-  .description("changes a user's permissions or password, or a topic")
+  .alias('queues')
+  .description("changes a user's permissions or password, a topic or a queue")
   .action((_options, command: Command) =>
     report(async () => {
       const request = JSON.parse(await text(process.stdin)) as AdminRequest
       return { unconfirmed: await carryOutRequest(await routeOf(command), request) }
+    }),
+  )
+
+program
+  .command('share-groups')
+  .description('shows the share groups, and the state of the queues on stdin')
+  .action((_options, command: Command) =>
+    report(async () => {
+      const { readShareGroups } = await import('./queues.ts')
+      return readShareGroups(await routeOf(command), JSON.parse(await text(process.stdin)) as string[])
     }),
   )
 

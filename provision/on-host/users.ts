@@ -1,5 +1,5 @@
 /**
- * Changes rights, passwords and topics through Kafka's APIs. Every change is safe to repeat.
+ * Changes rights, passwords, topics and queues through Kafka's APIs. Every change is safe to repeat.
  *
  * Rights and passwords go to one broker after another. The first one makes the change. Each other one answers only once it
  * knows the change, so a client may connect to any broker afterwards.
@@ -15,6 +15,7 @@ import { errorName } from '../../common/protocol/errors.ts'
 import { SCRAM_MECHANISMS } from '../../common/security/scram.ts'
 import { requestOfAny } from './broker-request.ts'
 import type { Route } from './broker-route.ts'
+import type { QueueRequest } from './queues.ts'
 
 /** A password as SCRAM sends it to brokers. `mechanism` is Kafka's code, and the bytes are base64. */
 export interface SaltedPassword {
@@ -31,8 +32,8 @@ type UserRequest =
   | { readonly to: 'set password'; readonly user: string; readonly passwords: readonly SaltedPassword[] }
   | { readonly to: 'remove password'; readonly user: string }
 
-/** In a new topic, -1 stands for the brokers' default. */
-type TopicRequest = { readonly topic: string } & (
+/** In a new topic, -1 stands for the brokers' default. With `queue`, the change is made only if the cluster can have that queue. */
+type TopicRequest = { readonly topic: string; readonly queue?: string } & (
   | {
       readonly to: 'create topic'
       readonly partitions: number
@@ -43,7 +44,7 @@ type TopicRequest = { readonly topic: string } & (
   | { readonly to: 'change topic'; readonly settings: Settings }
 )
 
-export type AdminRequest = UserRequest | TopicRequest
+export type AdminRequest = UserRequest | TopicRequest | QueueRequest
 
 interface Result {
   readonly errorCode: number
@@ -61,6 +62,11 @@ const DONE: ReadonlySet<string> = new Set(['NONE', 'TOPIC_ALREADY_EXISTS', 'RESO
  * has made the change.
  */
 export async function carryOutRequest(route: Route, request: AdminRequest): Promise<string[]> {
+  if ('queue' in request) await (await import('./queues.ts')).demandQueue(route, request.queue)
+  if (request.to === 'set up queue') {
+    await (await import('./queues.ts')).setUpQueue(route, request)
+    return []
+  }
   if ('topic' in request) {
     check(await changeTopic(route, request), `${request.to} ${request.topic}`)
     return []

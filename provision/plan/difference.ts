@@ -23,6 +23,8 @@ export type DifferenceKind =
   | 'setting'
   | 'acl'
   | 'topic'
+  /** The share group of a queue. */
+  | 'queue'
   | 'connector'
   | 'bucket'
 

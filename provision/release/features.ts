@@ -26,9 +26,12 @@ const FIRST_FILES = {
   '0.1.0': 'broker/main.ts',
 }
 
+/** Share groups. They need no service, but `rollback --turn-off` takes this name like that of one. */
+export const QUEUES_FEATURE = 'queues'
+
 /** The features of the release that this kit makes. The feature of a service is its name. */
 export const FEATURES: readonly string[] = [
-  ...new Set([...Object.keys(SIGNS), 'sign-on', 'proxy', ...COMPANION_NAMES]),
+  ...new Set([...Object.keys(SIGNS), 'sign-on', 'proxy', QUEUES_FEATURE, ...COMPANION_NAMES]),
 ]
 
 /** Other versions of brokerkit read this, so fields may only be added. */

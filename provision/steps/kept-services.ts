@@ -5,6 +5,12 @@ import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { isThere, releaseCan } from './files.ts'
 
+export interface Service {
+  /** As `--turn-off` takes it. */
+  readonly name: string
+  readonly atStake: string
+}
+
 /**
  * Returns those of the `lacked` services that a host can run now, and has installed. No client depends on a default service.
  * The mirror matters only while it has topics (kept-mirror.ts).
@@ -19,18 +25,18 @@ export async function servicesInUse(nodes: readonly Node[], lacked: readonly Lis
   return candidates.filter((_, index) => found[index]!.includes(true))
 }
 
-export function lostServicesText(release: string, services: readonly Listed[]): string {
+export function lostServicesText(release: string, services: readonly Service[]): string {
   return `release ${release} cannot run ${services.map(({ atStake }) => atStake).join(' and ')}, which would stop on all nodes`
 }
 
-export function turnOffCommand(services: readonly Listed[]): string {
+export function turnOffCommand(services: readonly Service[]): string {
   return `npm run provision -- rollback --turn-off ${services.map(({ name }) => name).join(' ')}`
 }
 
 /** Throws ProvisionError unless the operator has named each of the services. */
 export function refuseLostServices(
   release: string,
-  services: readonly Listed[],
+  services: readonly Service[],
   named: readonly string[] = [],
 ): void {
   if (services.every(({ name }) => named.includes(name))) return

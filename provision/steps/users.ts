@@ -1,18 +1,20 @@
-/** Compares the users' rights and the topics of cluster.yaml with the cluster. A tool on a host makes the changes. */
+/** Compares the users' rights, the topics and the queues of cluster.yaml with the cluster. A tool on a host makes the changes. */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { AdminRequest } from '../on-host/users.ts'
+import type { ShareGroups } from '../on-host/queues.ts'
 import type { UsersFile } from '../cluster-file/security.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
-import { askAt } from '../cluster/broker-admin.ts'
+import { askAt, OlderRelease } from '../cluster/broker-admin.ts'
 import { viewFromAny } from '../cluster/cluster-view.ts'
 import type { Node } from '../hosts/node.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import type { Pending } from '../plan/difference.ts'
+import type { Found, Pending } from '../plan/difference.ts'
 import { plannedMode } from '../plan/plan.ts'
 import {
   differencesFrom,
   firstUserOf,
+  queueRemarks,
   remarksOn,
   type Change,
   type UsersDifference,
@@ -34,25 +36,31 @@ export function lookAtUsers(
   file: UsersFile,
   image: MetadataImage | undefined,
   copied = NONE_COPIED,
+  groups?: ShareGroups,
 ): UsersLook {
   const secure = plannedMode(hosts[0]!.plan) !== 'none'
   let later: Promise<UsersDifference[]> | undefined
-  const dueNow = async (name: string): Promise<readonly Change[]> => {
+  const dueNow = async ({ kind, name }: Found): Promise<readonly Change[]> => {
     later ??= imageOn(hosts).then(async (now) =>
-      differencesFrom(file, now, secure, await copiedOn(hosts, now)),
+      differencesFrom(file, now, secure, await copiedOn(hosts, now), await queuesOn(hosts, file, now)),
     )
-    return (await later).filter((one) => one.name === name)
+    return (await later).filter((one) => one.kind === kind && one.name === name)
   }
-  const pending = differencesFrom(file, image, secure, copied).map(({ request, ...found }): Pending => ({
-    ...found,
-    async carryOut() {
-      for (const one of image === undefined ? await dueNow(found.name) : [{ request }])
-        await send(hosts, one.request)
-    },
-  }))
+  const pending = differencesFrom(file, image, secure, copied, groups).map(
+    ({ request, ...found }): Pending => ({
+      ...found,
+      async carryOut() {
+        for (const one of image === undefined ? await dueNow(found) : [{ request }])
+          await send(hosts, one.request)
+      },
+    }),
+  )
   return {
     pending,
-    remarks: image === undefined && secure ? [] : remarksOn(file, image, secure, copied),
+    remarks: [
+      ...(image === undefined && secure ? [] : remarksOn(file, image, secure, copied)),
+      ...queueRemarks(file, groups),
+    ],
     firstUser: secure ? firstUserOf(file, image) : undefined,
   }
 }
@@ -63,7 +71,29 @@ export async function send(hosts: readonly PlannedHost[], request: AdminRequest)
     portsOfBrokers(9092, processes).map((port) => hostAndPort(address, port)),
   )
   const input = JSON.stringify(request)
-  return (await askAt<{ unconfirmed: readonly string[] }>(hosts[0]!, brokers, ['users'], input)).unconfirmed
+  const command = 'queue' in request ? 'queues' : 'users'
+  return (await askAt<{ unconfirmed: readonly string[] }>(hosts[0]!, brokers, [command], input)).unconfirmed
+}
+
+export function shareGroupsOn(nodes: readonly Node[], queues: readonly string[]): Promise<ShareGroups> {
+  const brokers = nodes.map(({ inventory }) => hostAndPort(inventory.address, 9092))
+  return askAt<ShareGroups>(nodes[0]!, brokers, ['share-groups'], JSON.stringify(queues)).catch(
+    (error: unknown) => {
+      if (error instanceof OlderRelease) return { isServed: false, ids: [], taken: [], unstarted: [] }
+      throw error
+    },
+  )
+}
+
+/** Undefined if the file has no queues, or if the brokers do not answer. A run must still be able to repair them. */
+export async function queuesOn(
+  nodes: readonly Node[],
+  { queues = {} }: UsersFile,
+  image: MetadataImage | undefined,
+): Promise<ShareGroups | undefined> {
+  const running = nodes.filter(({ inventory }) => image?.brokers.has(inventory.id))
+  if (running.length === 0 || Object.keys(queues).length === 0) return undefined
+  return shareGroupsOn(running, Object.keys(queues)).catch(() => undefined)
 }
 
 export function copiedOn(nodes: readonly Node[], image: MetadataImage | undefined): Promise<CopiedAcls> {

@@ -1,6 +1,6 @@
 /**
- * Compares the users and topics of cluster.yaml with a cluster, as pure functions. The file decides what its users are allowed.
- * Other users, all rules that deny or that a mirror has copied, and other topics are left as they are. No topic is ever deleted.
+ * Compares the users, topics and queues of cluster.yaml with a cluster, as pure functions. The file decides what its users are allowed.
+ * Other users, all rules that deny or that a mirror has copied, and other topics are left as they are. No topic or group is ever deleted.
  */
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -11,6 +11,8 @@ import type { AdminRequest } from '../on-host/users.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { isList } from '../cluster-file/oauth.ts'
 import type { TopicSettings, UserSettings, UsersFile } from '../cluster-file/security.ts'
+import { groupSettingsOf, TAKES_DEAD_LETTERS, TOPIC_KEY, topicsOfQueue } from '../cluster-file/queues.ts'
+import { notServedText, takenText, type ShareGroups } from '../on-host/queues.ts'
 import { quote } from '../commands/shell.ts'
 import { inLine } from '../operator/printable.ts'
 import type { Found } from '../plan/difference.ts'
@@ -27,23 +29,85 @@ export interface Change {
 
 export type UsersDifference = Found & Change
 
-/** `image` is undefined for a new cluster. A cluster that is not secure gets only its topics. */
+/** `image` is undefined for a new cluster. A cluster that is not secure gets only its topics and queues. */
 export function differencesFrom(
   file: UsersFile,
   image: MetadataImage | undefined,
   isSecure: boolean,
   copied = NONE_COPIED,
+  groups?: ShareGroups,
 ): UsersDifference[] {
   const present = image && aclsByUser(image)
+  const ofQueues = Object.entries(file.queues ?? {}).flatMap(([name, queue]) => topicsOfQueue(name, queue))
   const users = isSecure ? Object.entries(file.users ?? {}) : []
   return [
     // Rights come first, so that a topic that brokers refuse does not hold up a revocation.
     ...users.flatMap(([name, user]) => rightsDifferences(name, user, present?.get(name), copied)),
     ...(isSecure ? teamDifferences(file, image) : []),
     ...Object.entries(file.topics ?? {}).flatMap(([name, topic]) =>
-      topicDifferences(name, topic, image?.topics.get(name)),
+      ofQueues.includes(name) ? [] : topicDifferences(name, topic, image?.topics.get(name)),
     ),
+    ...queueDifferences(file, image, groups),
   ]
+}
+
+/** Without `groups`, only the metadata shows what a queue lacks. */
+export function queueDifferences(
+  { queues = {}, topics = {} }: Pick<UsersFile, 'queues' | 'topics'>,
+  image: MetadataImage | undefined,
+  groups: ShareGroups | undefined,
+): UsersDifference[] {
+  const keyOf = (topic: string): string | undefined => image?.topics.get(topic)?.configs.get(TOPIC_KEY)
+  // Queues may share the topic of their dead letters.
+  const compared = new Set<string>()
+  return Object.entries(queues).flatMap(([queue, entry]) => {
+    const ofTopics = topicsOfQueue(queue, entry).flatMap((topic) => {
+      if (topic === undefined || compared.has(topic)) return []
+      compared.add(topic)
+      // The queue's topic may have a key that the file does not name. Its dead letters need one too.
+      const key = keyOf(topic) ? undefined : keyOf(queue)
+      const settings = { ...(key && { [TOPIC_KEY]: key }), ...topics[topic]?.settings }
+      return topicDifferences(topic, { ...topics[topic], settings }, image?.topics.get(topic)).map((one) =>
+        forQueue(one, queue),
+      )
+    })
+    const wanted = groupSettingsOf(queue, entry)
+    const present = image?.groupConfigs.get(queue)
+    const differing = Object.entries(wanted).filter(([key, value]) => (present?.get(key) ?? '') !== value)
+    const start =
+      (['earliest', 'latest'] as const).find((one) => one === wanted['share.auto.offset.reset']) ?? null
+    const hasNewPartitions = ofTopics.some(
+      ({ name, request }) => name === queue && request.to !== 'change topic',
+    )
+    const needsStart = start !== null && (hasNewPartitions || groups?.unstarted.includes(queue) === true)
+    if (differing.length === 0 && !needsStart && !groups?.taken.includes(queue)) return ofTopics
+    const after = differing.map((pair) => pair.join('=')).join(', ') || 'a start offset in each partition'
+    const before = differing.map(([key]) => `${key}=${present?.get(key) ?? '(default)'}`).join(', ')
+    const ofGroup: UsersDifference = {
+      kind: 'queue',
+      name: queue,
+      before: (present && before) || null,
+      after,
+      done: `${present === undefined ? 'created' : 'changed'} share group ${queue}: ${after}`,
+      request: { to: 'set up queue', queue, settings: Object.fromEntries(differing), start },
+    }
+    return [...ofTopics, ofGroup]
+  })
+}
+
+/** The existing topics of a queue can still be changed after a rollback to a release without share groups. */
+function forQueue(difference: UsersDifference, queue: string): UsersDifference {
+  const { request } = difference
+  const needsQueue =
+    request.to === 'create topic' || (request.to === 'change topic' && TAKES_DEAD_LETTERS in request.settings)
+  return needsQueue ? { ...difference, request: { ...request, queue } } : difference
+}
+
+/** What keeps the queues of the file from working. */
+export function queueRemarks({ queues = {} }: UsersFile, groups: ShareGroups | undefined): string[] {
+  return groups?.isServed === false
+    ? Object.keys(queues).map(notServedText)
+    : (groups?.taken.map(takenText) ?? [])
 }
 
 /** The file decides for all teams, so a team that it lacks loses its permissions. */

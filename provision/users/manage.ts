@@ -13,7 +13,7 @@ import {
   saltPassword,
   type ScramMechanism,
 } from '../../broker/security/credentials.ts'
-import { userText, withUser, withoutUser } from '../cluster-file/edit.ts'
+import { userText, withUser, withoutUser, withoutUserInQueues } from '../cluster-file/edit.ts'
 import type { UserSettings } from '../cluster-file/security.ts'
 import { quote } from '../commands/shell.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -206,8 +206,9 @@ export async function removeUser(cluster: UserCluster, name: string): Promise<Re
   const listed = entryOf(file, name)
   if (name === '*' || (listed === undefined && changes.length === 0)) throw noSuchUser(cluster, name)
   const unconfirmed = await cluster.change(changes)
+  const where = [path.basename(file.path), file.environment] as const
   if (listed !== undefined)
-    await cluster.edit((text) => withoutUser(text, name, path.basename(file.path), file.environment))
+    await cluster.edit((text) => withoutUser(withoutUserInQueues(text, name, ...where), name, ...where))
   const remarks: string[] = []
   if (listed === undefined ? !image.credentials.has(name) : !usesPassword(listed)) {
     const common = acls.get('*')?.filter(({ permission }) => permission === 'allow') ?? []

@@ -2,6 +2,7 @@
 import { nearestKey } from '../../common/properties/nearest-key.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { UsersFile } from '../cluster-file/security.ts'
+import type { ShareGroups } from '../on-host/queues.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { securityModeOf } from '../plan/security.ts'
@@ -20,14 +21,15 @@ export interface UserCluster {
   readonly howToSecure: string
   image(): Promise<MetadataImage>
   copiedAcls?(image: MetadataImage): Promise<CopiedAcls>
+  shareGroups(queues: readonly string[]): Promise<ShareGroups>
   /** The authorities that clients must trust, as PEM. Undefined if they trust them already. */
   trust(): Promise<string | undefined>
   /** Undefined if the cluster has no schema registry. */
   registry?(): Promise<RegistryAddress | undefined>
   /** Returns a new private key and its certificate, as PEM. */
   issue(user: string): Promise<string>
-  /** Replaces the file, unless the new text has mistakes. */
-  edit(change: (text: string) => string): Promise<void>
+  /** Replaces the file, unless the new text has mistakes. `key` is for the report. */
+  edit(change: (text: string) => string, key?: 'users' | 'queues'): Promise<void>
   /** Makes the changes one after another. Returns why some brokers have not confirmed them. */
   change(changes: readonly Change[]): Promise<string[]>
 }
@@ -68,7 +70,7 @@ export async function changeInSteps(
 ): Promise<string[]> {
   const unconfirmed = new Set<string>()
   for (const change of changes) {
-    await progress.step('users', async (result) => {
+    await progress.step('queue' in change.request ? 'queues' : 'users', async (result) => {
       for (const failure of await send(change)) unconfirmed.add(failure)
       result(change.done)
     })

@@ -1,5 +1,6 @@
 /** Lists the commands of `npm run provision`, in the order in which --help shows them. */
 import { addNode } from './add-node.ts'
+import { addQueue } from './add-queue.ts'
 import { alertSecret, alertTest, silence } from './alerts.ts'
 import { apply } from './apply.ts'
 import { backup } from './backup.ts'
@@ -49,6 +50,7 @@ export const VERBS_BY_JOB: Readonly<Record<string, readonly Verb[]>> = {
   Security: [secure, rotateCerts, masterKey, secrets],
   Alerts: [alertSecret, alertTest, silence, monitoring],
   Connectors: [connector, connectorSecret],
+  Queues: [addQueue],
   Schemas: [schemas],
   Migrate: [mirror],
 }

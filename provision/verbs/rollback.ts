@@ -5,6 +5,7 @@ import { Option } from 'commander'
 
 import { COMPANION_NAMES } from '../cluster-file/companions/list.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
+import { QUEUES_FEATURE } from '../release/features.ts'
 import {
   acceptUnavailableOption,
   acceptUnreachableOption,
@@ -23,12 +24,13 @@ export const rollback = verb<
     'Rolls back to the previous release, one node at a time, with the units that it was started with. ' +
     'The brokers keep their settings. The command first names each setting that the release does not know. ' +
     'If an upgrade stopped half-way, only the nodes with the new release roll back. The nodes keep their number of brokers. ' +
-    'Refused if the release lacks a service that is in use, such as the schema registry.',
+    'Refused if the release lacks a service that is in use, such as the schema registry or queues.',
   options: [
     new Option('--preview', 'show what would change, and change nothing'),
-    new Option('--turn-off <services...>', 'roll back even if the release lacks these services').choices(
-      COMPANION_NAMES,
-    ),
+    new Option('--turn-off <services...>', 'roll back even if the release lacks these services').choices([
+      ...COMPANION_NAMES,
+      QUEUES_FEATURE,
+    ]),
     acceptUnavailableOption(),
     acceptUnreachableOption(),
     withoutOption(),

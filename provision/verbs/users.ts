@@ -45,7 +45,12 @@ interface UserVerbParts<O> extends Omit<VerbParts<O>, 'hosts' | 'local'> {
   ) => Promise<Outcome>
 }
 
-function userVerb<O extends object>({ locks, perform, options = [], ...parts }: UserVerbParts<O>): VerbOf<O> {
+export function userVerb<O extends object>({
+  locks,
+  perform,
+  options = [],
+  ...parts
+}: UserVerbParts<O>): VerbOf<O> {
   const action = (place: Place, given: O, words: readonly string[]): Promise<Outcome> => {
     const errors = {
       isTTY: process.stderr.isTTY,
@@ -106,7 +111,7 @@ export const addUser = userVerb<UserSettings & PasswordOptions>({
     listOption('--read <topics>', 'topics that the user may read'),
     listOption(
       '--groups <groups>',
-      "consumer groups that the user may join (default with --read: the user's name)",
+      "consumer groups and share groups that the user may join (default with --read: the user's name)",
     ),
     listOption('--transactions <ids>', 'transactional ids that the user may use'),
     listOption(
@@ -320,7 +325,7 @@ function parseAddress(text: string): string {
   return text
 }
 
-function listOption(flags: string, description: string): Option {
+export function listOption(flags: string, description: string): Option {
   return new Option(flags, description).argParser((text, earlier: readonly string[] | undefined) => [
     ...new Set([...(earlier ?? []), ...text.split(',').map((name) => name.trim())]),
   ])

@@ -67,6 +67,7 @@ async function startCluster({ autoCreates = true, text = 'users: {}\n' } = {}) {
     }),
     bootstrap: { CLIENTS: bootstrap },
     howToSecure: '',
+    shareGroups: () => Promise.reject(new Error('a user needs no share group')),
     async image() {
       const fold = new ImageFold(silentLogger)
       const changes = [...brokers.quorum.backup().tree].map(([key, entry]) => ({ key, entry }))

@@ -30,6 +30,7 @@ const UNCHECKED = {
   'changes only addresses, throttles or a topic of its own': 'set-address rebalance self-test',
   'changes only the named user, key or secret':
     'add-user remove-user reset-password rotate-certs master-key secrets ui-password sso-secret alert-secret connector-secret',
+  'creates topics, and adds to existing ones only what a queue needs': 'add-queue',
   'steers other services': 'alert-test silence connector schemas',
   'ends the cluster': 'destroy',
 }
