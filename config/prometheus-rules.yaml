@@ -212,6 +212,19 @@ groups:
         annotations:
           summary: The group {{ $labels.consumergroup }} has committed beyond the end of a log.
           command: npm run provision -- doctor
+      - alert: KafkaQueueBlocked
+        expr: max by (cluster, consumergroup) (brokerkit_group_problem{kind=~"queue-blocked|queue-dead-letters-fail"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: One record holds back the share group {{ $labels.consumergroup }}, or its dead letters cannot be written.
+          command: npm run provision -- doctor
+      - alert: KafkaQueueDiscards
+        expr: max by (cluster, consumergroup) (brokerkit_group_problem{kind="queue-discards"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The share group {{ $labels.consumergroup }} has discarded records.
+          command: npm run provision -- doctor
       - alert: KafkaMirrorBehind
         expr: max by (cluster) (brokerkit_mirror_problem{kind!="mirror-late-writes"}) > 0
         for: 2m

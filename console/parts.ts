@@ -3,6 +3,7 @@ import type { Clock } from '../common/runtime/clock.ts'
 import type { Logger } from '../common/runtime/logger.ts'
 import type { ClusterOptions } from '../client/cluster.ts'
 import type { BucketStatus } from '../diagnosis/bucket-problems.ts'
+import type { QueueStatus } from '../diagnosis/queue-problems.ts'
 import type { Finding } from '../diagnosis/finding.ts'
 import type { Handler } from './http/handler.ts'
 import type { Picture } from './picture/picture.ts'
@@ -62,6 +63,8 @@ export interface Watch extends Part, Changing<readonly Finding[]> {
   isBooting?(): boolean
   /** Undefined without a bucket. */
   bucket?(): BucketStatus | undefined
+  /** The share groups with the largest backlogs. Undefined while the cluster cannot be read. */
+  queues?(): readonly QueueStatus[] | undefined
   /** The calls for facts that only the watch has. */
   readonly handlers?: readonly Handler[]
   metrics?(): string

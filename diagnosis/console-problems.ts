@@ -5,6 +5,7 @@
 import { SEVERITIES, type Finding } from './finding.ts'
 import type { NamedNode, Problem, ProblemKind } from './known-problems.ts'
 import { ageText, inLine, namesOf } from './words.ts'
+import type { QueueStatus } from './queue-problems.ts'
 import { isEffectOf } from './effects.ts'
 
 /** A console on a host keeps a `ConsoleHealth` in this file of its folder. */
@@ -15,7 +16,12 @@ export interface ConsoleHealth {
   readonly silentNodes: readonly number[]
   readonly channels: readonly { readonly name: string; readonly error: string | null }[]
   /** Its findings of `REPORTED_KINDS`, and about when it had them. Consoles of earlier releases do not write this. */
-  readonly report?: { readonly atMs: number; readonly findings: readonly Finding[] }
+  readonly report?: {
+    readonly atMs: number
+    readonly findings: readonly Finding[]
+    /** The share groups with the largest backlogs. Undefined until it has read the cluster. */
+    readonly queues?: readonly QueueStatus[] | undefined
+  }
 }
 
 /** Only a console finds these, because it watches all the time. */
@@ -29,6 +35,9 @@ export const REPORTED_KINDS: ReadonlySet<string> = new Set<ProblemKind>([
   'group-missed',
   'group-beyond-end',
   'group-unclear',
+  'queue-blocked',
+  'queue-dead-letters-fail',
+  'queue-discards',
   'transaction-open',
 ])
 export const REPORT_EVERY_MS = 30_000
@@ -96,6 +105,15 @@ export function withReported(findings: readonly Finding[], consoles: readonly Re
     .filter(({ kind, about }) => kind !== 'group-late' || !still.has(about))
 }
 
+/** Undefined if no console knows them. */
+export function reportedQueues(consoles: readonly Reporter[]): readonly QueueStatus[] | undefined {
+  const known = (queues: readonly QueueStatus[]): number =>
+    queues.filter(({ backlog }) => backlog !== null).length
+  return consoles
+    .flatMap((one) => (isStale(one) || !one.health?.report?.queues ? [] : [one.health.report.queues]))
+    .toSorted((a, b) => known(b) - known(a))[0]
+}
+
 export function staleProblems(consoles: readonly Reporter[]): Problem[] {
   return consoles.filter(isStale).map(({ node, health, nowMs }) => ({
     kind: 'check-failed',
@@ -123,6 +141,12 @@ function isFinding({ kind, severity, problem, cause, why, command }: Finding): b
   )
 }
 
+function isQueueStatus({ group, workers, backlog, ageSeconds, deadLetters }: QueueStatus): boolean {
+  return (
+    typeof group === 'string' && [workers, backlog ?? 0, ageSeconds ?? 0, deadLetters].every(Number.isFinite)
+  )
+}
+
 /** Undefined if the text is damaged, or was written in a form that this release does not know. */
 export function parseHealth(text: string): ConsoleHealth | undefined {
   try {
@@ -133,7 +157,13 @@ export function parseHealth(text: string): ConsoleHealth | undefined {
         name: name.trim(),
         error: typeof error === 'string' ? error : null,
       })),
-      ...(report && { report: { atMs: report.atMs, findings: report.findings.filter(isFinding) } }),
+      ...(report && {
+        report: {
+          atMs: report.atMs,
+          findings: report.findings.filter(isFinding),
+          ...(report.queues && { queues: report.queues.filter(isQueueStatus) }),
+        },
+      }),
     }
   } catch {
     return undefined

@@ -24,6 +24,7 @@ const CLIENTS = [
   ...SYMPTOMS,
   'group-still',
   'group-late',
+  'queue-blocked',
   'transaction-open',
   'worker-down',
   'service-down',
@@ -81,7 +82,7 @@ const EFFECTS: Readonly<Record<string, Effects>> = {
   'disk-stalled': { same: ['node-gone', 'leaders-changed'], any: ['partitions-under-replicated'] },
   'disk-full': { same: DISK_SIGNS, any: [...PARTITIONS, ...SYMPTOMS] },
   'disk-below-reserve': { same: DISK_SIGNS, any: SYMPTOMS },
-  'partitions-offline': { any: ['partitions-under-replicated', ...CLIENTS] },
+  'partitions-offline': { any: ['partitions-under-replicated', 'queue-dead-letters-fail', ...CLIENTS] },
   'partitions-under-min-isr': { any: ['partitions-under-replicated', ...SYMPTOMS] },
   // The canaries of other nodes visit this broker too.
   'files-exhausted': { same: ['broker-silent'], any: ['canary-fails', 'canary-slow'] },

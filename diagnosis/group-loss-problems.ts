@@ -34,7 +34,7 @@ interface Overshoot extends InPartition {
   readonly lastInLog?: number | null
 }
 
-type Limits = Pick<GroupLimits, 'nowMs' | 'toolOptions'>
+type Limits = Pick<GroupLimits, 'nowMs' | 'toolOptions' | 'isQueue'>
 
 export function missedProblem(
   id: string,
@@ -54,6 +54,10 @@ export function missedProblem(
       cause:
         'records at its commit were deleted. The console cannot see whether its consumers had read them by then.',
       why: 'if they had not, the group never gets them. Then their logs show a reset of the offset.',
+    }),
+    ...(limits.isQueue && {
+      cause: 'retention or a DeleteRecords request deleted them before the share group had finished them.',
+      why: 'no worker gets these records, and they have no dead letters.',
     }),
     ...(limits.nowMs - atMs >= MISSED_MS && { severity: 'notice' }),
     ...cure`[[${describing(id, limits)}]]; then start its consumers or make them faster, and get the missed records from their source or from a backup`,
@@ -102,6 +106,7 @@ export function beyondProblem(
       topic,
       `has committed offset ${committed} in ${topic}-${partition}, which was ${beyond} beyond the end of the log${hint}`,
     ),
+    ...(limits.isQueue && { why: 'its workers may get no record before that offset. Its lag shows as 0.' }),
     ...cure`[[${describing(id, limits)}]]; then stop its consumers, and set its offsets to where it should resume`,
   }
 }

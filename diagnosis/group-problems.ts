@@ -1,4 +1,4 @@
-/** Finds consumer groups that stand still, or fall further and further behind. Lag alone is no problem. */
+/** Finds consumer groups and share groups that stand still, or fall further and further behind. Lag alone is no problem. */
 import type { Problem } from './known-problems.ts'
 import { cure, type Cure } from './steps.ts'
 import { ageText, counted, inLine, shellWord } from './words.ts'
@@ -42,6 +42,8 @@ export interface GroupLimits {
   readonly toolOptions: string
   /** False if this kind of finding is not wanted for the topic. */
   readonly counts?: (kind: string, topic: string) => boolean
+  /** The group is a share group. Each record that it finishes counts as a commit. */
+  readonly isQueue?: boolean | undefined
 }
 
 export const STILL_MS = 60_000
@@ -61,6 +63,9 @@ export const MANY_GROUPS: Readonly<Record<string, string>> = {
   'group-unclear': 'were never seen to commit',
   'group-still': 'are stalled',
   'group-late': 'are late',
+  'queue-blocked': 'are held back by one record',
+  'queue-dead-letters-fail': 'cannot write their dead letters',
+  'queue-discards': 'have discarded records',
 }
 
 /** What a group gets on top of the limits for a group that commits all the time. */
@@ -68,9 +73,14 @@ export function patienceMs(usualMs = 0): number {
   return 1.25 * usualMs
 }
 
+/** The lag that may stay for ever. A share group has none, but one record may be a long job of a worker. */
+export function harmlessLag(isQueue: boolean | undefined, member: string | null): number {
+  return isQueue && member === null ? 0 : MARKER_LAG
+}
+
 /** Kafka's tools make up these groups for one run. */
 export function isOfTool(id: string): boolean {
-  return /^(?:console|perf)-consumer-\d+$/.test(id)
+  return /^(?:console|perf)-(?:consumer-\d+|share-consumer)$/.test(id)
 }
 
 export function groupProblems(group: GroupFacts, limits: GroupLimits): Problem[] {
@@ -78,7 +88,8 @@ export function groupProblems(group: GroupFacts, limits: GroupLimits): Problem[]
   if (members.length === 0 && (limits.idleMs === Infinity || isOfTool(id))) return []
   const behind = (kind: string): GroupFacts['offsets'] =>
     group.offsets.filter(
-      ({ topic, lag }) => (lag ?? 0) > MARKER_LAG && limits.counts?.(kind, topic) !== false,
+      ({ topic, lag, member }) =>
+        (lag ?? 0) > harmlessLag(limits.isQueue, member) && limits.counts?.(kind, topic) !== false,
     )
   const still = stillProblems(group, behind('group-still'), limits)
   return [...still, ...lateProblems(group, behind('group-late'), limits, still[0])]
@@ -111,12 +122,14 @@ function stillProblems(group: GroupFacts, behind: GroupFacts['offsets'], limits:
       ? 'has never committed there'
       : `has not committed there for ${ageText(nowMs - first.stillSinceMs!)}`
   const usual = usualMs === 0 ? '' : `; its usual pause is ${spanText(usualMs)}`
+  const waiting = `${waitingText(still)} in ${first.topic}-${first.partition}${others}`
   const common = {
     kind: 'group-still',
     about: group.id,
     names: { groups: [group.id], topics },
-    text: `the group ${shownName(group.id)} is stalled: ${recordsOf(still)} wait in ${first.topic}-${first.partition}${others}, and it ${since}${usual}`,
+    text: `the group ${shownName(group.id)} is stalled: ${waiting}, and it ${since}${usual}`,
   } as const
+  if (limits.isQueue) return [{ ...common, ...stillQueue(group, first, waiting, usual, limits) }]
   if (isDeserted(group, limits)) return [{ ...common, ...withoutMembers(group, limits) }]
   if (group.assignedTopics?.size && !group.assignedTopics.has(first.topic))
     return [{ ...common, ...withoutListener(group, first.topic, limits) }]
@@ -132,6 +145,31 @@ function stillProblems(group: GroupFacts, behind: GroupFacts['offsets'], limits:
       ...cure`[[${describing(group.id, limits)}]]; then read the log of ${who}`,
     },
   ]
+}
+
+function stillQueue(
+  group: GroupFacts,
+  { topic, lagSeconds, stillSinceMs }: GroupFacts['offsets'][number],
+  waiting: string,
+  usual: string,
+  limits: GroupLimits,
+): Cure & Pick<Problem, 'text' | 'cause'> {
+  const [name, describe] = [`the share group ${shownName(group.id)}`, describing(group.id, limits)]
+  const hasOthers = group.members.length > 0 && group.assignedTopics?.has(topic) === false
+  if (hasOthers || isDeserted(group, limits))
+    return {
+      text: `${name} has no workers: ${waiting}, the oldest for ${spanText((lagSeconds ?? 0) * 1_000)}${usual}`,
+      cause: hasOthers
+        ? `none of its workers subscribes to ${topic}.`
+        : 'its workers were never started, were stopped, have crashed, or cannot connect.',
+      ...cure`start its workers. If nobody needs these records, delete the group's offsets in the web UI. To see its backlog: [[${describe}]]`,
+    }
+  return {
+    text: `${name} is stalled: ${waiting}, and it has finished none there for ${ageText(limits.nowMs - stillSinceMs!)}${usual}`,
+    cause:
+      'its workers hang or keep restarting, their jobs take longer than usual, or failed records wait for their next delivery.',
+    ...cure`[[${describe} --members]]; then read the logs of these workers`,
+  }
 }
 
 function causeOfStill(
@@ -180,8 +218,10 @@ function lateProblems(
       kind: 'group-late',
       about: group.id,
       names: { groups: [group.id], topics: [last.topic] },
-      text: `the group ${shownName(group.id)} is ${spanText(lagMs)} behind in ${last.topic}: ${recordsOf(behind)} wait (${last.lag} in partition ${last.partition})${isGrowing ? ', and the lag grows' : ''}`,
-      ...cure`[[${describing(group.id, limits)}]]; then add consumers, up to one for each partition, or make them faster. If one partition has most of the lag, check the producers' keys`,
+      text: `the group ${shownName(group.id)} is ${spanText(lagMs)} behind in ${last.topic}: ${waitingText(behind)} (${last.lag} in partition ${last.partition})${isGrowing ? ', and the lag grows' : ''}`,
+      ...(limits.isQueue
+        ? cure`[[${describing(group.id, limits)}]]; then add workers, or make them faster`
+        : cure`[[${describing(group.id, limits)}]]; then add consumers, up to one for each partition, or make them faster. If one partition has most of the lag, check the producers' keys`),
       ...(still && {
         cause: still.cause ?? 'the group is stalled.',
         command: still.command!,
@@ -210,8 +250,9 @@ function withoutListener(
   }
 }
 
-function recordsOf(offsets: GroupFacts['offsets']): string {
-  return `${offsets.reduce((sum, { lag }) => sum + lag!, 0)} records`
+export function waitingText(offsets: readonly { readonly lag: number | null }[]): string {
+  const records = offsets.reduce((sum, { lag }) => sum + (lag ?? 0), 0)
+  return records === 1 ? '1 record waits' : `${records} records wait`
 }
 
 export function spanText(ms: number): string {
@@ -227,6 +268,9 @@ export function typedName(name: string, placeholder: string): string {
   return shownName(name) === name ? shellWord(name) : placeholder
 }
 
-export function describing(id: string, { toolOptions }: Pick<GroupLimits, 'toolOptions'>): string {
-  return `kafka-consumer-groups ${toolOptions} --describe --group ${typedName(id, 'GROUP')}`
+export function describing(
+  id: string,
+  { toolOptions, isQueue }: Pick<GroupLimits, 'toolOptions' | 'isQueue'>,
+): string {
+  return `kafka-${isQueue ? 'share' : 'consumer'}-groups ${toolOptions} --describe --group ${typedName(id, 'GROUP')}`
 }

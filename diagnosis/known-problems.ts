@@ -818,6 +818,25 @@ const ENTRIES = {
     why: 'its next consumer goes where auto.offset.reset says, or skips the records up to that offset. Its lag shows as 0.',
     cure: () => say('stop its consumers, and set its offsets to where it should resume'),
   },
+  'queue-dead-letters-fail': {
+    severity: 'warning',
+    cause: 'the topic of its dead letters is missing, or takes no records.',
+    why: 'these records stay in the queue, and soon hold back all later ones. The broker keeps trying.',
+    cure: () => say('repair the topic of its dead letters (docs/runbooks/queues.md)'),
+  },
+  'queue-blocked': {
+    severity: 'warning',
+    cause: 'one record keeps failing, or takes long.',
+    why: 'workers get no record that is more than share.partition.max.record.locks offsets after it.',
+    cure: () => say('make the workers finish that record or reject it (docs/runbooks/queues.md)'),
+  },
+  'queue-discards': {
+    severity: 'warning',
+    cause:
+      'its workers rejected them, or they reached share.delivery.count.limit. The group has no topic for dead letters.',
+    why: 'the group never gets these records again, and nothing says which they were.',
+    cure: () => say('give the group a topic for dead letters (docs/runbooks/queues.md)'),
+  },
   'group-still': {
     severity: 'warning',
     cause: 'a consumer hangs, keeps failing on the same record, or does not commit.',

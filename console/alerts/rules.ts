@@ -407,6 +407,22 @@ export const RULES: readonly Rule[] = [
     each: 'group',
   },
   {
+    name: 'queue-blocked',
+    summary: 'One record holds back a share group, or its dead letters cannot be written',
+    kinds: ['queue-blocked', 'queue-dead-letters-fail'],
+    after: '1m',
+    hasNoNode: true,
+    each: 'group',
+  },
+  {
+    name: 'queue-discards',
+    summary: 'A share group without a topic for dead letters has given up records',
+    kinds: ['queue-discards'],
+    after: '0s',
+    hasNoNode: true,
+    each: 'group',
+  },
+  {
     name: 'transaction-open',
     summary: 'An open transaction blocks a group',
     kinds: ['transaction-open'],
@@ -438,6 +454,7 @@ export const FLAPPING_MS = 10 * 60_000
 /** These findings report a loss, and go away by themselves. So their alerts end without a recovery. */
 export const LOSSES: ReadonlySet<string> = new Set([
   'group-missed',
+  'queue-discards',
   'records-expired',
   'records-damaged',
   'records-lost',

@@ -64,6 +64,7 @@ export async function startAlerts(
         findings: [...watch.current, ...alerter.troubles.hiddenFindings()].filter(
           (finding) => REPORTED_KINDS.has(finding.kind) && isWatched(finding, settings.alerts),
         ),
+        queues: watch.queues?.(),
       },
     } satisfies ConsoleHealth)
   }

@@ -75,7 +75,7 @@ export interface TopicRow {
 export interface GroupRow {
   readonly id: string
   readonly state: string
-  /** `classic`, `consumer`, `connect` and so on. */
+  /** `classic`, `consumer`, `share`, `connect` and so on. */
   readonly protocol: string
   readonly members: number
   readonly topics: number
@@ -157,6 +157,11 @@ export interface GroupDetail {
     /** The id of the member that reads it. */
     readonly member: string | null
     readonly error: string | null
+    /** Only in a share group, where `committed` is the start offset. `failedDeliveries` are those of the record there. */
+    readonly workers?: readonly string[]
+    readonly failedDeliveries?: number
+    readonly deadLetters?: number
+    readonly discarded?: number
   }[]
 }
 

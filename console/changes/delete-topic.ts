@@ -8,7 +8,7 @@ import { counted } from '../../diagnosis/words.ts'
 import { type DeletePreview, deleteTopic, previewDelete, type Remark } from '../api/changes.ts'
 import { fields, handler, type Handler, Refusal, type Visit } from '../http/handler.ts'
 import type { Context, PictureSource } from '../parts.ts'
-import { sizeOf, sumOf } from '../picture/totals.ts'
+import { readersOf, sizeOf, sumOf } from '../picture/totals.ts'
 import { readSettings } from './settings.ts'
 import { basisOf, isKafkaError, NAME, outOfDate, readTopic, someOf, SOON } from './support.ts'
 import { fileRemarks, UNSEEN_GROUPS } from './topic-remarks.ts'
@@ -81,7 +81,7 @@ export function deleteTopicHandlers({ settings, clock }: Context, picture: Pictu
     const readers = [...picture.current.groups.values()].flatMap(({ id, offsets }) => {
       const own = offsets.filter((offset) => offset.topic === name)
       if (own.length === 0 || !sight.group(id)) return []
-      const members = new Set(own.flatMap(({ member }) => member ?? [])).size
+      const members = new Set(own.flatMap(readersOf)).size
       return [{ id, members, lag: sumOf(own, ({ lag }) => lag) }]
     })
     const partitions = picture.current.topics.get(name)?.partitions ?? []

@@ -16,8 +16,9 @@ import {
   type ResetTarget,
   type ResetWish,
 } from '../api/changes.ts'
-import { fields, handler, type Handler, Refusal } from '../http/handler.ts'
+import { fields, handler, type Handler, Refusal, type Visit } from '../http/handler.ts'
 import type { PictureSource } from '../parts.ts'
+import { consumerGroupCalls, type GroupCalls, shareGroupCalls } from './group-calls.ts'
 import {
   ID,
   isKafkaError,
@@ -45,14 +46,16 @@ const WISH = fields({ group: GROUP, target: TARGET }, { topic: NAME, partitions:
 const OFFSETS = listOf(fields({ topic: NAME, partition: ID, from: orNull(OFFSET), to: OFFSET }), 1)
 
 export function groupHandlers(picture: PictureSource): Handler[] {
+  const callsOf = (id: string, visit: Visit): GroupCalls =>
+    (picture.current.groups.get(id)?.isQueue ? shareGroupCalls : consumerGroupCalls)(visit.cluster(), id)
   return [
-    handler(previewReset, WISH, (wish, visit) => preview(visit.cluster(), wish)),
+    handler(previewReset, WISH, (wish, visit) => preview(callsOf(wish.group, visit), wish)),
 
     handler(resetOffsets, fields({ group: GROUP, offsets: OFFSETS }), async ({ group, offsets }, visit) => {
       const side = (key: 'from' | 'to'): object =>
         Object.fromEntries(offsets.map((one) => [partitionName(one), one[key]]))
       visit.audit({ target: `group ${group}`, before: side('from'), after: side('to') })
-      await reset(visit.cluster(), group, offsets)
+      await reset(callsOf(group, visit), offsets)
       await picture.refresh()
       return null
     }),
@@ -60,10 +63,8 @@ export function groupHandlers(picture: PictureSource): Handler[] {
     handler(deleteOffsets, fields({ group: GROUP, topic: NAME }), async ({ group, topic }, visit) => {
       const target = `group ${group}`
       visit.audit({ target })
-      const cluster = visit.cluster()
-      const offsets = (await admin.listGroupOffsets(cluster, group, SOON)).filter(
-        (one) => one.topic === topic,
-      )
+      const calls = callsOf(group, visit)
+      const offsets = (await calls.offsets()).filter((one) => one.topic === topic)
       if (offsets.length === 0)
         throw new Refusal('missing', `Group ${group} has no offsets for the topic ${topic}.`)
       visit.audit({
@@ -71,9 +72,7 @@ export function groupHandlers(picture: PictureSource): Handler[] {
         before: Object.fromEntries(offsets.map((one) => [partitionName(one), one.offset])),
         after: null,
       })
-      const error = (await admin.deleteGroupOffsets(cluster, group, offsets, SOON)).find(
-        (one) => one.error,
-      )?.error
+      const error = (await calls.delete(offsets)).find((one) => one.error)?.error
       if (error?.error === 'GROUP_SUBSCRIBED_TO_TOPIC')
         throw new Refusal(
           'busy',
@@ -87,20 +86,20 @@ export function groupHandlers(picture: PictureSource): Handler[] {
     handler(deleteGroup, fields({ group: GROUP }), async ({ group }, visit) => {
       const target = `group ${group}`
       visit.audit({ target })
-      const cluster = visit.cluster()
-      await refuseActive(cluster, group)
-      visit.audit({ target, before: Object.fromEntries(await committedOf(cluster, group)), after: null })
-      await admin.deleteGroup(cluster, group, SOON)
+      const calls = callsOf(group, visit)
+      await refuseActive(calls)
+      visit.audit({ target, before: Object.fromEntries(await committedOf(calls)), after: null })
+      await admin.deleteGroup(calls.cluster, group, SOON)
       await picture.refresh()
       return null
     }),
   ]
 }
 
-async function preview(cluster: Cluster, wish: ResetWish): Promise<ResetPreview> {
-  const { group, target } = wish
-  const members = await membersOf(cluster, group)
-  const offsets = await admin.listGroupOffsets(cluster, group, SOON)
+async function preview(group: GroupCalls, wish: ResetWish): Promise<ResetPreview> {
+  const [{ cluster }, { target }] = [group, wish]
+  const members = await membersOf(group)
+  const offsets = await group.offsets()
   const committed = new Map(offsets.map((one) => [partitionName(one), one.offset]))
   const partitions = await scopeOf(cluster, wish, offsets)
   const [starts, ends, found] = await Promise.all([
@@ -186,10 +185,11 @@ async function scopeOf(
   return all.filter((partition) => chosen.has(partition)).map((partition) => ({ topic, partition }))
 }
 
-async function reset(cluster: Cluster, group: string, offsets: readonly OffsetChange[]): Promise<void> {
-  await refuseActive(cluster, group)
+async function reset(group: GroupCalls, offsets: readonly OffsetChange[]): Promise<void> {
+  const { cluster } = group
+  await refuseActive(group)
   const [committed, starts, ends] = await Promise.all([
-    committedOf(cluster, group),
+    committedOf(group),
     offsetsAt(cluster, offsets, EARLIEST),
     offsetsAt(cluster, offsets, LATEST),
   ])
@@ -203,7 +203,7 @@ async function reset(cluster: Cluster, group: string, offsets: readonly OffsetCh
       throw outOfDate(`Offset ${offset.to} has left the log of ${name}`)
   }
   const wanted = offsets.map(({ topic, partition, to }) => ({ topic, partition, offset: to }))
-  const failed = (await admin.alterGroupOffsets(cluster, group, wanted, SOON)).filter(({ error }) => error)
+  const failed = (await group.alter(wanted)).filter(({ error }) => error)
   const error = failed[0]?.error
   if (error === undefined) return
   if (failed.length < offsets.length)
@@ -212,7 +212,7 @@ async function reset(cluster: Cluster, group: string, offsets: readonly OffsetCh
       `Only ${offsets.length - failed.length} of ${offsets.length} offsets were written. The brokers refused ${someOf(failed.map(partitionName))}: ${error.text}`,
     )
   // This is the coordinator's answer if a member has joined in the last moment.
-  if (error.error === 'UNKNOWN_MEMBER_ID') await refuseActive(cluster, group)
+  if (error.error === 'UNKNOWN_MEMBER_ID') await refuseActive(group)
   throw error
 }
 
@@ -229,26 +229,28 @@ async function offsetsAt(
   })
 }
 
-async function committedOf(cluster: Cluster, group: string): Promise<Map<string, number>> {
-  const offsets = await admin.listGroupOffsets(cluster, group, SOON)
+async function committedOf(group: GroupCalls): Promise<Map<string, number>> {
+  const offsets = await group.offsets()
   return new Map(offsets.map((one) => [partitionName(one), one.offset]))
 }
 
-async function membersOf(cluster: Cluster, group: string): Promise<readonly admin.GroupMember[]> {
-  const found = await admin.describeGroup(cluster, group, SOON).catch((error: unknown) => {
+type Members = Awaited<ReturnType<GroupCalls['describe']>>['members']
+
+async function membersOf(group: GroupCalls): Promise<Members> {
+  const found = await group.describe().catch((error: unknown) => {
     if (!isKafkaError(error, 'GROUP_ID_NOT_FOUND')) throw error
   })
   if (found === undefined || found.state === 'Dead')
-    throw new Refusal('missing', `The cluster has no group ${group}.`)
+    throw new Refusal('missing', `The cluster has no group ${group.id}.`)
   return found.members
 }
 
-async function refuseActive(cluster: Cluster, group: string): Promise<void> {
-  const members = await membersOf(cluster, group)
+async function refuseActive(group: GroupCalls): Promise<void> {
+  const members = await membersOf(group)
   if (members.length > 0) throw new Refusal('busy', `${activeText(members)} Nothing was changed.`)
 }
 
-function activeText(members: readonly admin.GroupMember[]): string {
+function activeText(members: Members): string {
   const clients = new Set(members.map(({ clientId, host }) => `${clientId} at ${host.replace(/^\//, '')}`))
   return `The group has ${counted(members.length, 'active member')}: ${someOf([...clients])}. Stop its consumers first.`
 }

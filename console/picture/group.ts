@@ -1,9 +1,9 @@
 /** All that the console has learned about one group, and the lag that follows from it. */
-import type { FetchedOffsets, FoundMembers } from '../../client/admin/many-groups.ts'
+import type { FetchedOffsets, FetchedShareOffsets, FoundMembers } from '../../client/admin/many-groups.ts'
 import type { Gap } from './offsets.ts'
 import type { Partition } from './partition.ts'
-import type { GroupPicture, OffsetPicture } from './picture.ts'
-import { reasonOfCode } from './reasons.ts'
+import type { GroupPicture, OffsetPicture, QueuePicture } from './picture.ts'
+import { reasonOf, reasonOfCode } from './reasons.ts'
 import { sameListOr, sameOr } from './sharing.ts'
 import type { Topics } from './topics.ts'
 
@@ -23,6 +23,10 @@ interface Position {
   /** The start of the log in the last picture. */
   start?: number | undefined
   gap?: Gap | undefined
+  /** The next three are only for a share group. `unfinished` is the lag that its coordinator tells. */
+  workers?: string[] | undefined
+  queue?: QueuePicture | undefined
+  unfinished?: number | null
 }
 
 export interface Moment {
@@ -36,6 +40,7 @@ export interface Moment {
 
 export class Group {
   readonly id: string
+  readonly isQueue: boolean
   coordinator: number
   state = 'Unknown'
   protocol = ''
@@ -51,8 +56,9 @@ export class Group {
   #lags: number[] = []
   #picture: GroupPicture | undefined
 
-  constructor(id: string, coordinator: number) {
+  constructor(id: string, coordinator: number, isQueue = false) {
     this.id = id
+    this.isQueue = isQueue
     this.coordinator = coordinator
   }
 
@@ -73,6 +79,29 @@ export class Group {
     }
   }
 
+  setStartOffsets(fetched: FetchedShareOffsets['offsets'], topics: Topics): void {
+    this.setOffsets([], topics)
+    this.#each((position) => (position.queue = undefined))
+    for (const answer of fetched) {
+      const position = this.#position(answer.topic, answer.partition, topics)
+      if (position === undefined) continue
+      if (answer.error) position.error = reasonOf(answer.error)
+      else {
+        const {
+          topic: _topic,
+          partition: _partition,
+          leaderEpoch: _epoch,
+          startOffset,
+          lag,
+          ...queue
+        } = answer
+        position.committed = startOffset
+        position.unfinished = lag
+        position.queue = sameOr(position.picture?.queue, queue)
+      }
+    }
+  }
+
   setMembers(members: FoundMembers['members'], topics: Topics): void {
     if (members.length + this.#members.length === 0) return
     const former = new Map(this.#members.map((member) => [member.id, member]))
@@ -82,11 +111,16 @@ export class Group {
       )
       .sort((a, b) => (a.id < b.id ? -1 : 1))
     this.#members = sameListOr(this.#members, next)
-    this.#each((position) => (position.member = null))
+    this.#each((position) => {
+      position.member = null
+      position.workers = undefined
+    })
     for (const { memberId, assignment } of members) {
       for (const { topic, partition } of assignment) {
         const position = this.#position(topic, partition, topics)
-        if (position !== undefined) position.member = memberId
+        if (position === undefined) continue
+        position.member = memberId
+        if (this.isQueue) (position.workers ??= []).push(memberId)
       }
     }
   }
@@ -125,6 +159,7 @@ export class Group {
       id: this.id,
       state: this.state,
       protocol: this.protocol,
+      ...(this.isQueue && { isQueue: true }),
       coordinator: this.coordinator,
       members: this.#members,
       offsets: sameListOr(this.#picture?.offsets, offsets),
@@ -150,7 +185,10 @@ export class Group {
       partition.endMs > position.committedMs! ? Math.max(0, (committed ?? 0) - partition.end!) : 0
     // Records that retention has removed are no lag. `startBefore` tells of them.
     const next = committed === null ? null : Math.max(committed, partition.start ?? 0)
-    const lag = next === null || partition.end === null ? null : Math.max(0, partition.end - next)
+    const lag =
+      next === null || partition.end === null
+        ? null
+        : Math.max(0, Math.min(partition.end - next, position.unfinished ?? Infinity))
     let lagSeconds = lag === null ? null : 0
     let stillSinceMs = null
     let isOlder = false
@@ -180,6 +218,10 @@ export class Group {
       beyond,
       member,
       error,
+      ...(this.isQueue && {
+        workers: position.workers && sameListOr(former?.workers, position.workers),
+        queue: position.queue,
+      }),
     })
   }
 

@@ -2,7 +2,9 @@
 import {
   describeClassicGroups,
   describeConsumerGroups,
+  describeShareGroups,
   fetchOffsetsOfGroups,
+  fetchOffsetsOfShareGroups,
 } from '../../client/admin/many-groups.ts'
 import type { Connection } from '../../client/connection.ts'
 import { checked } from '../../client/errors.ts'
@@ -45,21 +47,29 @@ export class Groups {
           .map(({ groupId }) => groupId)
       const classic = await describeClassicGroups(broker, active('classic'))
       const consumer = await describeConsumerGroups(broker, active('consumer'))
-      const offsets = await fetchOffsetsOfGroups(
-        broker,
-        part.map(({ groupId }) => groupId),
+      const share = await describeShareGroups(broker, active('share'))
+      const queues = new Set(
+        part.flatMap(({ groupId, groupType }) => (typeOf(groupType) === 'share' ? groupId : [])),
       )
+      const others = part.flatMap(({ groupId }) => (queues.has(groupId) ? [] : groupId))
+      const offsets = others.length > 0 ? await fetchOffsetsOfGroups(broker, others) : undefined
+      const starts = await fetchOffsetsOfShareGroups(broker, [...queues])
       for (const { groupId, groupState, groupType, protocolType } of part) {
-        const group = this.#groups.get(groupId) ?? new Group(groupId, id)
-        const [found, fetched] = [classic.get(groupId) ?? consumer.get(groupId), offsets.get(groupId)]
+        const [known, isQueue] = [this.#groups.get(groupId), queues.has(groupId)]
+        const group = known?.isQueue === isQueue ? known : new Group(groupId, id, isQueue)
+        const found = classic.get(groupId) ?? consumer.get(groupId) ?? share.get(groupId)
+        const [fetched, started] = [offsets?.get(groupId), starts.get(groupId)]
         this.#groups.set(groupId, group)
         group.coordinator = id
         group.state = found?.state || groupState || group.state
         group.protocol = protocolOf(typeOf(groupType), protocolType)
         if (found === undefined || found.errorCode === 0) group.setMembers(found?.members ?? [], this.#topics)
         if (fetched?.errorCode === 0) group.setOffsets(fetched.topics, this.#topics)
+        if (started?.errorCode === 0) group.setStartOffsets(started.offsets, this.#topics)
         // A group that was deleted or has changed its protocol since the list is right again in the next round.
-        const failure = [fetched?.errorCode, found?.errorCode].find((code) => code && code !== NOT_FOUND)
+        const failure = [(fetched ?? started)?.errorCode, found?.errorCode].find(
+          (code) => code && code !== NOT_FOUND,
+        )
         group.error = failure === undefined ? null : reasonOfCode(failure)
       }
     }

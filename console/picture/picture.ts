@@ -2,6 +2,7 @@
  * What the console knows of the cluster through Kafka's protocol. A picture never changes. The next picture shares each topic and
  * group that is still the same. Names come from users, so they are keys of a `Map` and never of an object. Null means: not known.
  */
+import type { ShareGroupOffset } from '../../client/admin/share-groups.ts'
 import type { OpenTransaction } from '../../diagnosis/transaction-problems.ts'
 
 export interface Picture {
@@ -105,6 +106,8 @@ export interface GroupPicture {
   readonly id: string
   readonly state: string
   readonly protocol: string
+  /** A share group. Its `committed` offsets are start offsets, and its lag leaves out the later records that it has finished. */
+  readonly isQueue?: boolean
   readonly coordinator: number | null
   readonly members: readonly MemberPicture[]
   readonly offsets: readonly OffsetPicture[]
@@ -141,4 +144,9 @@ export interface OffsetPicture {
   readonly beyond?: number
   readonly member: string | null
   readonly error: string | null
+  /** Only in a share group: all members that read it, and what the group has done there. */
+  readonly workers?: readonly string[] | undefined
+  readonly queue?: QueuePicture | undefined
 }
+
+export type QueuePicture = Omit<ShareGroupOffset, 'startOffset' | 'leaderEpoch' | 'lag'>

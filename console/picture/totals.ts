@@ -1,5 +1,6 @@
 /** Sums over the partitions of a topic or a group. Each is computed once, since a picture never changes. */
-import type { GroupPicture, TopicPicture } from './picture.ts'
+import type { QueueStatus } from '../../diagnosis/queue-problems.ts'
+import type { GroupPicture, OffsetPicture, TopicPicture } from './picture.ts'
 
 export interface TopicTotals {
   readonly offline: number
@@ -92,6 +93,23 @@ export const totalsOf = remembered(({ partitions, minInsyncReplicas }: TopicPict
     recordsRate: sumOf(partitions, ({ recordsRate }) => recordsRate),
   }
 })
+
+/** Only a share group has several members in one partition. */
+export function readersOf({ member, workers }: OffsetPicture): readonly string[] {
+  return workers ?? (member === null ? [] : [member])
+}
+
+/** A share group that cannot be read now has no backlog and no age, because the last ones may be old. */
+export function queueStatusOf({ id, members, offsets, lag, lagSeconds, error }: GroupPicture): QueueStatus {
+  const isRead = error === null && offsets.every((offset) => offset.error === null)
+  return {
+    group: id,
+    workers: members.length,
+    backlog: isRead ? lag : null,
+    ageSeconds: isRead ? lagSeconds : null,
+    deadLetters: sumOf(offsets, ({ queue }) => queue?.deadLetters) ?? 0,
+  }
+}
 
 export const lagsByTopic = remembered(({ offsets }: GroupPicture): ReadonlyMap<string, Lag> => {
   const lags = new Map<string, { lag: number | null; lagSeconds: number | null }>()

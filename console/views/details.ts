@@ -3,7 +3,7 @@ import { shortened } from '../../common/protocol/errors.ts'
 import type { GroupDetail, PartitionRow, TopicDetail } from '../api/cluster.ts'
 import { Refusal, type Sight } from '../http/handler.ts'
 import type { PartitionPicture, Picture } from '../picture/picture.ts'
-import { lagsByTopic, sizeOf, sumOf } from '../picture/totals.ts'
+import { lagsByTopic, readersOf, sizeOf, sumOf } from '../picture/totals.ts'
 import { groupRow, rounded, type View } from './view.ts'
 
 export function topicDetail(name: string, picture: Picture, view: View, sight: Sight): TopicDetail {
@@ -28,7 +28,10 @@ export function groupDetail(id: string, picture: Picture, sight: Sight): GroupDe
   const group = picture.groups.get(id)
   if (group === undefined || !sight.group(id)) throw missing('group', id, picture, sight)
   const offsets = group.offsets.filter(({ topic }) => sight.topic(topic))
-  const byMember = Map.groupBy(offsets, ({ member }) => member)
+  const byMember = Map.groupBy(
+    offsets.flatMap((offset) => readersOf(offset).map((member) => ({ member, lag: offset.lag }))),
+    ({ member }) => member,
+  )
   return {
     group: groupRow(group, (topic) => sight.topic(topic)),
     coordinator: group.coordinator,
@@ -38,11 +41,31 @@ export function groupDetail(id: string, picture: Picture, sight: Sight): GroupDe
       return { ...member, partitions: own.length, lag: sumOf(own, ({ lag }) => lag) }
     }),
     partitions: offsets.map(
-      ({ topic, partition, committed, lag, lagSeconds, member, error, startBefore, beyond = 0 }) => {
+      ({
+        topic,
+        partition,
+        committed,
+        lag,
+        lagSeconds,
+        member,
+        error,
+        startBefore,
+        beyond = 0,
+        workers,
+        queue,
+      }) => {
         const end = picture.topics.get(topic)?.partitions[partition]?.end ?? null
         const deleted = startBefore === undefined ? 0 : startBefore - committed!
         const outside = { ...(deleted > 0 && { deleted }), ...(beyond > 0 && { beyond }) }
-        return { topic, partition, committed, end, lag, lagSeconds, member, error, ...outside }
+        const shared = group.isQueue && {
+          workers: workers ?? [],
+          ...(queue && {
+            failedDeliveries: queue.failedDeliveries,
+            deadLetters: queue.deadLetters,
+            discarded: queue.discarded,
+          }),
+        }
+        return { topic, partition, committed, end, lag, lagSeconds, member, error, ...outside, ...shared }
       },
     ),
   }

@@ -1,8 +1,8 @@
 /** The picture for Prometheus. Names that kafka_exporter has mean the same here. */
 import type { Finding } from '../../diagnosis/finding.ts'
 import { MANY_GROUPS } from '../../diagnosis/group-problems.ts'
-import type { Picture } from '../picture/picture.ts'
-import { lagsByTopic } from '../picture/totals.ts'
+import type { GroupPicture, Picture } from '../picture/picture.ts'
+import { lagsByTopic, sumOf } from '../picture/totals.ts'
 import type { MirrorStatus } from '../../common/mirror.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { mirroredTopics } from '../../diagnosis/mirror-problems.ts'
@@ -13,12 +13,45 @@ export const PICTURE_METRICS = {
   kafka_consumergroup_lag_seconds:
     'Age of the oldest record in a topic that the group has not committed yet, in seconds.',
   kafka_consumergroup_members: 'Number of members of the group.',
+  kafka_sharegroup_lag: 'Records in a partition that the share group has not finished yet.',
+  kafka_sharegroup_start_offset:
+    'Offset of the oldest record in a partition that the share group has not finished.',
+  kafka_sharegroup_lag_seconds:
+    'Age of the oldest record in a topic that the share group has not finished yet, in seconds.',
+  kafka_sharegroup_members: 'Number of members of the share group.',
+  kafka_sharegroup_dead_letters_total:
+    'Records of a topic that became dead letters, since the offsets of the share group were last reset.',
+  kafka_sharegroup_discarded_total:
+    'Records of a topic that the share group gave up while it had no dead-letter topic.',
+  kafka_sharegroup_expired_total:
+    'Offsets of a topic that were deleted before the share group had finished them.',
   kafka_quorum_member_up: '1 if this member of the metadata quorum follows a leader, otherwise 0.',
   kafka_console_omitted_series:
     'Number of series about groups that the console leaves out, because it has over 10,000. The largest lags stay.',
 } as const
 
 type Name = keyof typeof PICTURE_METRICS
+
+/** Share groups have their own names, so that they change no chart and no rule for consumer groups. */
+const OF_CONSUMERS = {
+  label: 'consumergroup',
+  members: 'kafka_consumergroup_members',
+  age: 'kafka_consumergroup_lag_seconds',
+  lag: 'kafka_consumergroup_lag',
+  offset: 'kafka_consumergroup_current_offset',
+} as const
+const OF_QUEUES = {
+  label: 'sharegroup',
+  members: 'kafka_sharegroup_members',
+  age: 'kafka_sharegroup_lag_seconds',
+  lag: 'kafka_sharegroup_lag',
+  offset: 'kafka_sharegroup_start_offset',
+} as const
+const COUNTERS = [
+  ['kafka_sharegroup_dead_letters_total', 'deadLetters'],
+  ['kafka_sharegroup_discarded_total', 'discarded'],
+  ['kafka_sharegroup_expired_total', 'expired'],
+] as const
 
 const MAX_SERIES = 10_000
 const MAX_MIRRORED_TOPICS = 1_000
@@ -44,23 +77,33 @@ export function metricsOf(picture: Picture, maxSeries = MAX_SERIES): string {
   const forPartitions = Math.floor(room / 2)
   room -= forPartitions
   for (const group of groups) {
-    add(() => labelsOf(group.id), [['kafka_consumergroup_members', group.members.length]])
+    const { label, members, age } = namesFor(group)
+    add(() => labelsOf(label, group.id), [[members, group.members.length]])
     for (const [topic, { lagSeconds }] of lagsByTopic(group))
-      if (lagSeconds !== null)
-        add(() => labelsOf(group.id, topic), [['kafka_consumergroup_lag_seconds', lagSeconds]])
+      if (lagSeconds !== null) add(() => labelsOf(label, group.id, topic), [[age, lagSeconds]])
+    if (!group.isQueue) continue
+    for (const [topic, own] of Map.groupBy(group.offsets, (offset) => offset.topic))
+      // A sum that lacks a partition would look like a reset of the counter.
+      if (own.every(({ queue, error }) => queue !== undefined || error === null))
+        add(
+          () => labelsOf(label, group.id, topic),
+          COUNTERS.map(([name, key]) => [name, sumOf(own, ({ queue }) => queue?.[key]) ?? 0]),
+        )
   }
   room += forPartitions
-  const offsets = groups.flatMap(({ id, offsets: own }) =>
-    own.flatMap(({ topic, partition, committed, lag }) =>
-      committed === null || lag === null ? [] : { id, topic, partition, committed, lag },
+  const offsets = groups.flatMap((group) =>
+    group.offsets.flatMap(({ topic, partition, committed, lag }) =>
+      committed === null || lag === null
+        ? []
+        : { id: group.id, names: namesFor(group), topic, partition, committed, lag },
     ),
   )
-  for (const { id, topic, partition, committed, lag } of offsets.sort(byLag))
+  for (const { id, names, topic, partition, committed, lag } of offsets.sort(byLag))
     add(
-      () => `${labelsOf(id, topic)},partition="${partition}"`,
+      () => `${labelsOf(names.label, id, topic)},partition="${partition}"`,
       [
-        ['kafka_consumergroup_lag', lag],
-        ['kafka_consumergroup_current_offset', committed],
+        [names.lag, lag],
+        [names.offset, committed],
       ],
     )
 
@@ -68,7 +111,7 @@ export function metricsOf(picture: Picture, maxSeries = MAX_SERIES): string {
   return Object.entries(PICTURE_METRICS)
     .map(
       ([name, help]) =>
-        `# HELP ${name} ${help}\n# TYPE ${name} gauge\n${lines[name as Name].map((line) => `${line}\n`).join('')}`,
+        `# HELP ${name} ${help}\n# TYPE ${name} ${name.endsWith('_total') ? 'counter' : 'gauge'}\n${lines[name as Name].map((line) => `${line}\n`).join('')}`,
     )
     .join('')
 }
@@ -81,7 +124,7 @@ export function groupProblemMetrics(findings: readonly Finding[]): string {
       ({ kind, severity }) => (kind in MANY_GROUPS || kind === 'transaction-open') && severity !== 'notice',
     )
     .flatMap(({ kind, names }) =>
-      (names?.groups ?? []).map((id) => `${name}{${labelsOf(id)},kind="${kind}"} 1\n`),
+      (names?.groups ?? []).map((id) => `${name}{${labelsOf('consumergroup', id)},kind="${kind}"} 1\n`),
     )
   return `# HELP ${name} 1 while the console finds this problem of the group.\n# TYPE ${name} gauge\n${[...new Set(samples)].join('')}`
 }
@@ -127,8 +170,12 @@ function byLag(a: { readonly lag: number | null }, b: { readonly lag: number | n
   return (b.lag ?? 0) - (a.lag ?? 0)
 }
 
-function labelsOf(group: string, topic?: string): string {
-  return `consumergroup="${escaped(group)}"${topic === undefined ? '' : `,topic="${escaped(topic)}"`}`
+function namesFor({ isQueue }: GroupPicture): typeof OF_CONSUMERS | typeof OF_QUEUES {
+  return isQueue ? OF_QUEUES : OF_CONSUMERS
+}
+
+function labelsOf(label: string, group: string, topic?: string): string {
+  return `${label}="${escaped(group)}"${topic === undefined ? '' : `,topic="${escaped(topic)}"`}`
 }
 
 function escaped(label: string): string {

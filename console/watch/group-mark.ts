@@ -1,6 +1,6 @@
 /** Follows one group in one partition: what it can read there, since when, and what it has missed. */
 import type { Danger, Loss } from '../../diagnosis/group-loss-problems.ts'
-import { MARKER_LAG } from '../../diagnosis/group-problems.ts'
+import { harmlessLag, MARKER_LAG } from '../../diagnosis/group-problems.ts'
 import type { OffsetPicture, PartitionPicture, TopicPicture } from '../picture/picture.ts'
 
 /** The shares of a topic's retention at which a group gets into danger, and out of it. A job may go as far as it usually does. */
@@ -24,6 +24,8 @@ export interface Move extends Pick<Loss, 'sure' | 'unsure'> {
   /** Since when records had waited for it. */
   readonly sinceMs: number | null
 }
+
+type Work = Readonly<Record<'lag' | 'end' | 'failedDeliveries', number>>
 
 export class Mark {
   readonly topic: string
@@ -57,6 +59,8 @@ export class Mark {
   rewound = 0
   #caughtUpMs = -Infinity
   #leastShare = Infinity
+  /** Only in a share group: what the last look has seen. */
+  #work: Work | undefined
 
   constructor([topic, partition, committed, next, sinceMs, deleted, beyond, danger]: StoredMark) {
     this.topic = topic
@@ -108,21 +112,28 @@ export class Mark {
   }
 
   follow(offset: OffsetPicture, { start, end, stableEnd }: PartitionPicture, nowMs: number): void {
-    const { committed, lag, unreadable, startBefore } = offset
+    const { committed, lag, unreadable, startBefore, member, queue } = offset
+    const harmless = harmlessLag(queue !== undefined, member)
+    const work =
+      queue && member !== null && lag !== null
+        ? { lag, end: end!, failedDeliveries: queue.failedDeliveries }
+        : undefined
+    if (work && this.#work && hasWorked(this.#work, work)) [this.sinceMs, this.wasSeenWell] = [null, true]
+    this.#work = work
     if (unreadable !== undefined && unreadable.from <= this.#next && unreadable.until > this.#next) {
       this.#next = unreadable.until
       this.sinceMs = null
     }
     const waiting = (committed === null ? end! : Math.max(committed, start!) + (lag ?? 0)) - this.#next
-    this.waiting = waiting > MARKER_LAG ? waiting : 0
+    this.waiting = waiting > harmless ? waiting : 0
     this.sinceMs = this.waiting === 0 ? null : Math.min(this.sinceMs ?? nowMs, nowMs)
     if (startBefore !== undefined && committed !== null)
-      this.deleted = startBefore - this.#next > MARKER_LAG ? Math.max(startBefore, start!) - this.#next : 0
+      this.deleted = startBefore - this.#next > harmless ? Math.max(startBefore, start!) - this.#next : 0
     this.beyond ||= offset.beyond ?? 0
     this.isInLog = this.deleted === 0 && this.#next + MARKER_LAG >= start! && (committed ?? 0) <= end!
     if (this.beyond === 0 && (committed ?? 0) <= end!) this.lastInLog = committed
     this.lookedMs = nowMs
-    this.member = offset.member
+    this.member = member
     const readable = (stableEnd ?? Infinity) - this.#next
     this.isHeld = this.waiting > 0 && readable >= 0 && readable <= MARKER_LAG
     if (this.isHeld) this.heldMs = nowMs
@@ -160,6 +171,12 @@ export class Mark {
           : { topic, partition, share, setting: 'retention.bytes', limit: keptBytes }
     else if (this.knowsAge && share < SAFE && this.deleted === 0) this.danger = null
   }
+}
+
+/** A share group may finish or retry records while an unfinished one holds its start offset. */
+function hasWorked(before: Work, now: Work): boolean {
+  const keepsUp = now.lag === before.lag && now.end > before.end
+  return now.lag < before.lag || keepsUp || now.failedDeliveries > before.failedDeliveries
 }
 
 function limitOf(setting: number | null | undefined): number {

@@ -13,11 +13,13 @@ import {
   type GroupLimits,
 } from '../../diagnosis/group-problems.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
+import { discardsProblem } from '../../diagnosis/queue-problems.ts'
 import type { Hold } from '../../diagnosis/transaction-problems.ts'
 import type { GroupPicture, Picture } from '../picture/picture.ts'
 import { Mark, type StoredMark } from './group-mark.ts'
 import { learned, usualMs, type Rhythm } from './group-rhythm.ts'
 import { isOverdue, TopicTrack, type StoredTopic } from './group-topic.ts'
+import { blockProblems, counted, hasUnwritten, isBlocked, isBookmark, type Counts } from './queue-track.ts'
 import type { Unread } from './recreated-topics.ts'
 
 /** After a longer time between two looks, the console may have missed the beginning of a problem. */
@@ -25,7 +27,7 @@ const BLIND_MS = 45_000
 const LOSS_SHOWN_MS = 24 * 3_600_000
 const MAX_JOINS = 100
 
-export type Limits = Pick<GroupLimits, 'nowMs' | 'behindMs' | 'toolOptions'> & {
+export type Limits = Pick<GroupLimits, 'nowMs' | 'behindMs' | 'toolOptions' | 'isQueue'> & {
   /** False if the rule for this kind of finding excepts the group in this topic. */
   readonly counts: (kind: string, group: string, topic: string) => boolean
 }
@@ -42,6 +44,9 @@ interface Learned extends Rhythm {
   wholeTopics?: readonly string[]
   /** Release 0.4 has this in place of `hadMember`, and needs it after a rollback. */
   hadMembers?: true
+  /** Only of a share group: the broker's counters at the last look, and the records that it has lately discarded. */
+  counts?: readonly Counts[]
+  discards?: Loss | null
 }
 
 /** Release 0.4 has stored no `inTopics`. */
@@ -70,6 +75,8 @@ export class Track {
   #joinsMs: readonly number[] = []
   /** Whether the last look could read all that the group reads. */
   #isReadable = false
+  /** The partitions of a share group at the last look. */
+  #queue: GroupPicture['offsets'] | undefined
 
   constructor([known, topics, marks, inTopics]: StoredTrack, lookedMs: number) {
     this.#learned = { ...known, pauses: [...known.pauses] }
@@ -83,9 +90,11 @@ export class Track {
     for (const stored of marks) this.#in(stored[0]).marks.push(new Mark(stored))
   }
 
-  static first(topics: readonly string[], nowMs: number): Track {
+  /** A group that `isNew` has just committed, and its counters began at 0. */
+  static first({ offsets, isQueue }: GroupPicture, isNew: boolean, nowMs: number): Track {
     const known = { pauses: [], usualMs: 0, committedMs: nowMs, loss: null, isStill: false, isLate: false }
-    return new Track([known, topics, []], nowMs)
+    const topics = isNew ? offsets.map(({ topic }) => topic) : []
+    return new Track([{ ...known, ...(isNew && isQueue && { counts: [] }) }, topics, []], nowMs)
   }
 
   stored(): StoredTrack {
@@ -108,6 +117,7 @@ export class Track {
     for (const name of heard.flatMap(([, read]) => read)) this.#in(name).isRead = true
     this.#followMembers(group, limits.nowMs)
     this.#followTopics(group, topics, limits.nowMs)
+    this.#queue = group.isQueue ? group.offsets : undefined
     this.#learned.usualMs = Math.max(usualMs(this.#learned.pauses), ...heard.map(([ms]) => ms))
     const judged = new Map(this.#judged.map((one) => [one, topics.get(one.name)]))
     for (const one of this.#all) {
@@ -115,7 +125,7 @@ export class Track {
       one.judge(judged.get(one), Math.max(this.#learned.usualMs, ...ofOthers), limits.nowMs)
     }
     const count = this.problems.length
-    this.#report(group, topics, limits)
+    this.#report(group, topics, { ...limits, isQueue: group.isQueue })
     if (this.problems.length > count) this.troubledMs = limits.nowMs
     this.lookedMs = limits.nowMs
   }
@@ -123,6 +133,11 @@ export class Track {
   /** Whether the console has seen that the group does not have this problem, which it had in `topic`. */
   isWell(kind: string, topic: string | undefined, { nowMs, behindMs }: Limits): boolean {
     if (!this.#isReadable || nowMs - this.lookedMs > BLIND_MS) return false
+    if (kind === 'queue-discards') return true
+    if (kind.startsWith('queue-'))
+      return !this.#queue?.some(
+        (one) => one.topic === (topic ?? one.topic) && (hasUnwritten(one) || isBlocked(one)),
+      )
     // A group that jumps over deleted records has not caught up.
     const kinds = kind === 'group-still' ? [kind] : [kind, 'group-missed']
     if (this.problems.some((one) => kinds.includes(one.kind) && one.severity !== 'notice')) return false
@@ -156,7 +171,9 @@ export class Track {
     const [known, { lookedMs }] = [this.#learned, this]
     const offsets = Map.groupBy(group.offsets, ({ topic }) => this.#in(topic))
     // Offsets in a further topic are a commit too, also if a restore has brought them back.
-    for (const one of offsets.keys()) one.isRead ||= this.#formerTopics?.has(one.name) === false
+    // A share group always counts, because a queue may wait for its first worker.
+    for (const one of offsets.keys())
+      one.isRead ||= group.isQueue || this.#formerTopics?.has(one.name) === false
     this.#formerTopics = new Set(namesOf([...offsets.keys()]))
     for (const [name, one] of this.#topics)
       if (!one.follow(group, offsets.get(one) ?? [], topics.get(name), nowMs, nowMs - lookedMs > BLIND_MS))
@@ -184,17 +201,28 @@ export class Track {
   #report(group: GroupPicture, topics: Picture['topics'], limits: Limits): void {
     const [{ id }, isEmpty] = [group, group.members.length === 0]
     const counts = (kind: string, topic: string) =>
-      !(isEmpty && isOfTool(id)) && limits.counts(kind, id, topic)
+      !(isEmpty && isOfTool(id)) && !isBookmark(group) && limits.counts(kind, id, topic)
     const topicsFor = (kind: string, among = this.#judged) => among.filter(({ name }) => counts(kind, name))
     const beyond = marksOf(topicsFor('group-beyond-end', isEmpty ? this.#all : this.#judged)).find(
       (mark) => mark.beyond > 0,
     )
+    const blocks = blockProblems(
+      id,
+      this.#queue?.filter(({ topic }) => counts('queue-blocked', topic)) ?? [],
+      limits,
+    )
+    const isExplained = ({ names }: Problem): boolean =>
+      !isEmpty && names!.topics!.every((topic) => topic === blocks[0]?.names!.topics![0])
+    const expired = group.isQueue ? this.#count(group, counts, limits.nowMs) : undefined
+    const { discards } = this.#learned
     this.problems = [
-      ...this.#lagProblems(group, { ...limits, counts }),
-      ...this.#lossProblems(id, topicsFor('group-missed'), limits),
+      ...blocks,
+      ...this.#lagProblems(group, { ...limits, counts }).filter((one) => !isExplained(one)),
+      ...this.#lossProblems(id, topicsFor('group-missed'), expired, limits),
+      ...(discards && group.isQueue ? [discardsProblem(id, discards, limits)] : []),
       ...(beyond ? [beyondProblem(id, beyond, limits)] : []),
     ]
-    if (this.problems.length === 0)
+    if (this.problems.length === 0 && !group.isQueue)
       this.problems = this.#unclear(id, topicsFor('group-still', this.#all), topics, limits.nowMs)
     this.unread = topicsFor('group-missed').map(({ name: topic, marks, known }) => {
       const waiting = marks.reduce((sum, mark) => sum + mark.waiting, 0)
@@ -202,6 +230,24 @@ export class Track {
     })
     const held = topicsFor('group-still').flatMap((one) => one.held)
     this.holds = held.map(({ topic, partition }) => ({ group: id, topic, partition }))
+  }
+
+  /** Notes the records that a share group has discarded since the last look. Returns how many have expired in each topic. */
+  #count(
+    group: GroupPicture,
+    isWanted: (kind: string, topic: string) => boolean,
+    nowMs: number,
+  ): Map<string, number> {
+    const [known, expiredIn] = [this.#learned, new Map<string, number>()]
+    const { counts, grown } = counted(known.counts, group)
+    known.counts = counts
+    if (known.discards && nowMs - known.discards.atMs >= LOSS_SHOWN_MS) known.discards = null
+    for (const { topic, discarded, expired } of grown) {
+      if (discarded > 0 && isWanted('queue-discards', topic))
+        known.discards = added(known.discards ?? null, topic, discarded, 0, nowMs)
+      expiredIn.set(topic, (expiredIn.get(topic) ?? 0) + expired)
+    }
+    return expiredIn
   }
 
   #lagProblems(group: GroupPicture, limits: Omit<GroupLimits, 'wasLate'>): Problem[] {
@@ -233,15 +279,25 @@ export class Track {
     return unread ? [unclearProblem(id, unread.topic)] : []
   }
 
-  #lossProblems(id: string, among: readonly TopicTrack[], limits: Limits): Problem[] {
+  /** Only a share group has `expired`. It skips no record by itself, so it has no unsure losses. Apache Kafka does not count them. */
+  #lossProblems(
+    id: string,
+    among: readonly TopicTrack[],
+    expired: ReadonlyMap<string, number> | undefined,
+    limits: Limits,
+  ): Problem[] {
     const [known, { nowMs }, marks] = [this.#learned, limits, marksOf(among)]
     if (known.loss !== null && nowMs - known.loss.atMs >= LOSS_SHOWN_MS) known.loss = null
-    for (const { name, moves } of among)
-      for (const { sure, unsure } of moves)
-        if (sure + unsure > 0) known.loss = added(known.loss, name, sure, unsure, nowMs)
+    for (const { name, moves } of among) {
+      const sure = expired?.get(name) || moves.reduce((sum, move) => sum + move.sure, 0)
+      const unsure = expired ? 0 : moves.reduce((sum, move) => sum + move.unsure, 0)
+      if (sure + unsure > 0) known.loss = added(known.loss, name, sure, unsure, nowMs)
+    }
     let { loss } = known
     for (const mark of marks.filter(({ deleted }) => deleted > 0)) {
-      const sure = mark.surelyMissed(this.#in(mark.topic).known.isStill)
+      const sure = mark.surelyMissed(
+        this.#in(mark.topic).known.isStill || (expired !== undefined && mark.member === null),
+      )
       loss = added(loss, mark.topic, sure, mark.deleted - sure, nowMs)
     }
     const missed = loss === null ? [] : [missedProblem(id, loss, limits)]

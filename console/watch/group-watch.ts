@@ -82,9 +82,7 @@ export class GroupWatch {
     const limits = this.#limits(nowMs)
     const heard = Map.groupBy(this.#heardHabits(), ([id]) => id)
     for (const group of groups.values()) {
-      const track =
-        this.#tracks.get(group.id) ??
-        Track.first(this.#knowsAll ? group.offsets.map(({ topic }) => topic) : [], nowMs)
+      const track = this.#tracks.get(group.id) ?? Track.first(group, this.#knowsAll, nowMs)
       this.#tracks.set(group.id, track)
       track.look(group, topics, heard.get(group.id)?.map(([, habit]) => habit) ?? [], limits)
     }

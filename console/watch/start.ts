@@ -29,6 +29,7 @@ import { clusterProblems, type Scene } from './node-problems.ts'
 import { NodeReports } from './node-reports.ts'
 import { OwnNodeWatch } from './own-node.ts'
 import { PartitionWatch } from './partition-watch.ts'
+import { queuesIn } from './queue-track.ts'
 import { reworded } from '../../diagnosis/steps.ts'
 import { toolTargetOf } from '../../diagnosis/tool-options.ts'
 import { type ErrorLine, withEvidence } from '../../diagnosis/evidence.ts'
@@ -145,6 +146,7 @@ export function startWatch(
       return () => void listeners.delete(listener)
     },
     bucket: () => bucket.current,
+    queues: () => queuesIn(picture.current),
     handlers: [
       ...[connect, mirror].flatMap((one) => one?.handler ?? []),
       ...(connect ? [connect.steering] : []),

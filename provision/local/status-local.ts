@@ -7,12 +7,15 @@ import path from 'node:path'
 import { nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { bucketText, type BucketStatus } from '../../diagnosis/bucket-problems.ts'
+import { reportedQueues } from '../../diagnosis/console-problems.ts'
+import type { QueueStatus } from '../../diagnosis/queue-problems.ts'
 import { isHealthy, type Finding } from '../../diagnosis/finding.ts'
 import type { KeyLack } from '../cluster/topic-keys.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 import type { ClusterState } from '../on-host/cluster-state.ts'
 import { formatTable } from '../operator/table.ts'
 import { diagnoseLocal, type LocalNodeFacts } from '../watch/local-diagnosis.ts'
+import { queueTable } from '../watch/queue-table.ts'
 import { runningBroker, readTail } from './broker-process.ts'
 import { brokersOfNodes, settingsOf } from './broker-settings.ts'
 import { localBucketStatus, metricsUrls } from './bucket-metrics.ts'
@@ -82,6 +85,8 @@ export interface LocalStatus {
   readonly services?: readonly LocalService[]
   /** Only with a mirror. Null if it does not tell its status. */
   readonly mirror?: MirrorStatus | null
+  /** Only if there are share groups, and the console reports them. The largest backlog comes first. */
+  readonly queues?: readonly QueueStatus[]
   /** Only with a bucket. */
   readonly bucket?: BucketStatus
   readonly brokers: readonly LocalBrokerStatus[]
@@ -141,6 +146,8 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
   const services = await localServices(cluster)
   const mirror = await mirrorStatusOf(cluster, services)
   const image = state && (await imageOf(cluster))
+  const health = await consoleHealth(cluster)
+  const queues = reportedQueues([{ health, nowMs: Date.now() }])
   const findings = diagnoseLocal({
     clients: { ...(await symptomFacts(cluster, image)), asked: state?.brokers.map(({ id }) => id) ?? [] },
     services,
@@ -159,7 +166,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     isOpened: mode === 'optional',
     missingKeys,
     bucket,
-    console: await consoleHealth(cluster),
+    console: health,
   })
   return {
     cluster: CLUSTER_NAME,
@@ -176,6 +183,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     console: (await pageOf(cluster).catch(() => undefined)) ?? null,
     ...(services.length > 0 && { services }),
     ...(mirror !== undefined && { mirror }),
+    ...(queues?.length && { queues }),
     ...(bucket && { bucket }),
     brokers,
     nodes,
@@ -282,6 +290,7 @@ export function formatLocalStatus(status: LocalStatus): string {
     `cluster ${status.clusterId ?? '(not answering)'} in ${status.folder}: ${all.filter(isServing).length} of ${all.length} brokers serve`,
     '',
     formatTable(rows),
+    ...queueTable(status.queues),
   ]
   if (all.some(isServing)) lines.push('', versionLine(status))
   if (status.bootstrapForOthers.length > 0) {

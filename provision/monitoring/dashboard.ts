@@ -92,6 +92,19 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       '{{consumergroup}}': 'topk(10, max by (consumergroup) (kafka_consumergroup_members{$}))',
     }),
   ],
+  Queues: [
+    chart('Backlog', 'short', {
+      '{{sharegroup}}':
+        'topk(10, sum by (sharegroup) (max by (sharegroup, topic, partition) (kafka_sharegroup_lag{$})))',
+    }),
+    chart('Age of the oldest unfinished record', 's', {
+      '{{sharegroup}}': 'topk(10, max by (sharegroup) (kafka_sharegroup_lag_seconds{$}))',
+    }),
+    chart('Dead letters', 'cps', {
+      '{{sharegroup}}':
+        'topk(10, sum by (sharegroup) (max by (sharegroup, topic) (rate(kafka_sharegroup_dead_letters_total{$}[$__rate_interval]))))',
+    }),
+  ],
   Security: [
     chart('Logins', 'cps', { '{{outcome}}': rate('outcome', 'kafka_security_logins_total') }),
     chart('Refused by ACLs', 'cps', { 'node {{node}}': rate('node', 'kafka_security_refusals_total') }),

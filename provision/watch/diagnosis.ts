@@ -27,7 +27,12 @@ import { fileProblems } from './file-problems.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import { findingsOf } from '../../diagnosis/findings.ts'
 import { clockProblems } from '../../diagnosis/clock-problems.ts'
-import { consoleProblems, staleProblems, withReported } from '../../diagnosis/console-problems.ts'
+import {
+  consoleProblems,
+  staleProblems,
+  withReported,
+  type Reporter,
+} from '../../diagnosis/console-problems.ts'
 import { problemsOfChecks } from '../../diagnosis/failed-check.ts'
 import { controllerProblems } from '../../diagnosis/quorum-problems.ts'
 import { keyProblems } from './key-problems.ts'
@@ -67,14 +72,19 @@ const EFFECTS: Partial<Readonly<Record<ProblemKind, readonly ProblemKind[]>>> = 
   'wrong-advertised-address': ['certificate-other-address'],
 }
 
-/** Returns all findings, the most severe first. */
-export function diagnose(facts: ClusterFacts): Finding[] {
-  const reporters = facts.nodes.filter(isSeen).flatMap((node) => {
+/** The consoles that run. */
+export function reportersOf(facts: ClusterFacts): Reporter[] {
+  return facts.nodes.filter(isSeen).flatMap((node) => {
     const { console, clock } = node.host
     return console === undefined || console.down !== undefined
       ? []
       : { node, health: console.health, nowMs: facts.nowMs + clock.clockOffsetMs }
   })
+}
+
+/** Returns all findings, the most severe first. */
+export function diagnose(facts: ClusterFacts): Finding[] {
+  const reporters = reportersOf(facts)
   const problems = problemsOfChecks({
     SSH: () => unreachable(facts),
     'the nodes': () => facts.nodes.filter(isSeen).flatMap((node) => hostProblems(node, facts)),

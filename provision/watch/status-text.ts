@@ -12,6 +12,7 @@ import { backupText } from './backup-problems.ts'
 import { hanging } from './hanging.ts'
 import type { BrokerStatus } from './node-brokers.ts'
 import { clientPortsText } from './port-problems.ts'
+import { queueTable } from './queue-table.ts'
 import { mirrorText } from '../../diagnosis/mirror-problems.ts'
 
 const WIDTH = 80
@@ -35,6 +36,7 @@ export function formatStatus(status: HostsStatus, nowMs = Date.now()): string {
     nodeTable(status),
     ...diskTable(status),
     ...connectorTable(status),
+    ...queueTable(status.queues),
     '',
     formatTable(summary(status)),
     ...(status.mirror === undefined ? [] : [line('mirror lag', mirrorText(status.mirror))]),

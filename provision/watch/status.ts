@@ -15,7 +15,9 @@ import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { backupStatus, type BackupStatus } from './backup-problems.ts'
 import { bucketOn } from './bucket.ts'
 import { flawOf } from './data-disks.ts'
-import { diagnose } from './diagnosis.ts'
+import { reportedQueues } from '../../diagnosis/console-problems.ts'
+import type { QueueStatus } from '../../diagnosis/queue-problems.ts'
+import { diagnose, reportersOf } from './diagnosis.ts'
 import { lastRunOf, type ClusterFacts, type HostFacts, type NodeFacts } from './facts.ts'
 import { isHealthy, type Finding } from '../../diagnosis/finding.ts'
 import { gatherFacts } from './gather.ts'
@@ -49,6 +51,8 @@ export interface HostsStatus extends PartitionCounts {
   readonly mirror?: MirrorStatus | null | undefined
   /** Null if no host shows a worker of Connect. */
   readonly connect: ConnectStatus | null
+  /** Only if there are share groups, and a console reports them. The largest backlog comes first. */
+  readonly queues?: readonly QueueStatus[]
   /** What was applied last. Null if no host has a record of that. */
   readonly lastRun: AppliedRun | null
   /** Null if no host can be reached. */
@@ -180,6 +184,7 @@ export function statusFrom(
   const { cluster, view, nodes } = facts
   const findings = diagnose({ ...facts, drift }).filter(({ kind }) => !OF_DOCTOR.has(kind))
   const image = view?.image
+  const queues = reportedQueues(reportersOf(facts))
   return {
     cluster,
     healthy: isHealthy(findings),
@@ -194,6 +199,7 @@ export function statusFrom(
     services: servicesOf(facts),
     mirror: mirrorStatusOf(facts),
     connect: connectStatusOf(facts),
+    ...(queues?.length && { queues }),
     lastRun: lastRunOf(facts) ?? null,
     ...countPartitions(image, facts),
     drift,

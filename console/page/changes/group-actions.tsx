@@ -211,6 +211,7 @@ function ResetDialog({ group, onClose }: Closing & { group: string }) {
               />
               <p class="hint">
                 The counts are differences of offsets. A compacted or transactional topic has fewer records.
+                {isQueue(group) && ' A share group also repeats the later records that it has finished.'}
               </p>
             </>
           )
@@ -229,6 +230,12 @@ function targetOf(to: ResetTarget['to'], number: number | null): ResetTarget | n
       ? { to, offset: number }
       : { to, by: number }
 }
+
+function isQueue(group: string): boolean {
+  return groups.value.some(({ id, protocol }) => id === group && protocol === 'share')
+}
+
+const resetKey = (group: string): string => `${isQueue(group) ? 'share.' : ''}auto.offset.reset`
 
 function membersOf(group: string): number {
   return groups.value.find(({ id }) => id === group)?.members ?? 0
@@ -262,7 +269,7 @@ function DeleteOffsetsDialog({ group, onClose }: Closing & { group: string }) {
       />
       <p>
         Do this for a topic that the group no longer reads. Its lag and its alerts end. If the group reads the
-        topic again, it begins where its auto.offset.reset says.
+        topic again, it begins where its {resetKey(group)} says.
       </p>
       {rows.length > 0 && (
         <Notice tone="warning">
@@ -295,8 +302,8 @@ function DeleteDialog({ group, onClose }: Closing & { group: string }) {
       onClose={onClose}
     >
       <p>
-        The group loses its committed offsets. Consumers that use its id later begin where their
-        auto.offset.reset says.
+        The group loses its committed offsets. Consumers that use its id later begin where {resetKey(group)}{' '}
+        says.
       </p>
       {members > 0 && (
         <Notice tone="critical">

@@ -95,16 +95,19 @@ const GROUP_TROUBLES = new Map([
   ['group-missed', 'missed records'],
   ['group-beyond-end', 'beyond the end'],
   ['transaction-open', 'blocked'],
+  ['queue-blocked', 'blocked'],
+  ['queue-dead-letters-fail', 'dead letters fail'],
+  ['queue-discards', 'discards'],
 ])
 
 /** The mark has the group's worst problem, because the findings are sorted by severity. */
-function GroupName({ id }: { id: string }) {
+function GroupName({ id, protocol }: GroupRow) {
   const finding = overview.value?.findings.find(
     (one) => one.severity !== 'notice' && one.names?.groups?.includes(id),
   )
   return (
     <span class="marked" title={finding && visible(finding.problem)}>
-      <Text value={id} />{' '}
+      <Text value={id} /> {protocol === 'share' && <Badge tone="neutral">queue</Badge>}{' '}
       {finding && (
         <Badge tone={SEVERITY_TONES[finding.severity]}>
           {GROUP_TROUBLES.get(finding.kind) ?? finding.severity}
@@ -115,7 +118,7 @@ function GroupName({ id }: { id: string }) {
 }
 
 export const GROUP_COLUMNS = {
-  id: names<GroupRow>('Group', ({ id }) => id, { cell: ({ id }) => <GroupName id={id} /> }),
+  id: names<GroupRow>('Group', ({ id }) => id, { cell: (group) => <GroupName {...group} /> }),
   state: {
     title: 'State',
     width: 180,

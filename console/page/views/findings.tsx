@@ -46,7 +46,9 @@ export function FindingCard({ finding, aside, effects = [] }: FindingProps) {
   const links = [
     ...(node === null ? [] : [[`Node ${node}`, href(['nodes', node])] as const]),
     ...topics.slice(0, MOST_LINKS).map((name) => [name, href(['topics', name, 'partitions'])] as const),
-    ...groups.slice(0, MOST_LINKS).map((id) => [id, href(['groups', id])] as const),
+    ...groups
+      .slice(0, MOST_LINKS)
+      .map((id) => [topics.includes(id) ? `Group ${id}` : id, href(['groups', id])] as const),
   ]
   const facts: [string, ComponentChildren][] = [
     [

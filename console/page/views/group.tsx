@@ -73,6 +73,7 @@ function topicsOf({ partitions }: GroupDetail) {
 function Group({ detail }: { detail: GroupDetail }) {
   const { group, coordinator, error } = detail
   const { id } = group
+  const isQueue = group.protocol === 'share'
   const topics = topicsOf(detail)
   const charted = new Set(largest(topics, ({ lag }) => lag, MOST_LINES))
   const lines = (what: 'lag' | 'lagSeconds') =>
@@ -104,10 +105,15 @@ function Group({ detail }: { detail: GroupDetail }) {
         findings={overview.value?.findings.filter((finding) => finding.names?.groups?.includes(id)) ?? []}
       />
       <Stats>
-        <Stat label="Lag" note={trendOf(group)}>
+        <Stat label={isQueue ? 'Backlog' : 'Lag'} note={trendOf(group)}>
           {count(group.lag)}
         </Stat>
-        <Stat label="Behind">{seconds(group.lagSeconds)}</Stat>
+        <Stat label={isQueue ? 'Oldest record' : 'Behind'}>{seconds(group.lagSeconds)}</Stat>
+        {isQueue && (
+          <Stat label="Dead letters">
+            {count(sum(detail.partitions, ({ deadLetters = 0 }) => deadLetters))}
+          </Stat>
+        )}
         <Stat
           label="Members"
           note={
@@ -163,22 +169,29 @@ const BEYOND = figures<PartitionRow>('Beyond', ({ beyond = 0 }) => beyond, count
   hint: 'How far the commit is beyond the end of the log',
 })
 
-function Partitions({ detail: { partitions, members } }: { detail: GroupDetail }) {
+const FAILED = figures<PartitionRow>('Failed', ({ failedDeliveries = 0 }) => failedDeliveries, count, {
+  hint: 'The failed deliveries of the record at the start offset',
+})
+const DISCARDED = figures<PartitionRow>('Discarded', ({ discarded = 0 }) => discarded, count, {
+  hint: 'The records that the group gave up without a dead letter',
+})
+
+function Partitions({ detail: { group, partitions, members } }: { detail: GroupDetail }) {
   const clients = new Map(
     members.map(({ id, instanceId, clientId, host }) => [
       id,
       `${instanceId ?? clientId} on ${host.replace(/^\//, '')}`,
     ]),
   )
-  const readerOf = ({ member }: { member: string | null }): string =>
-    member === null ? '' : (clients.get(member) ?? member)
+  const readerOf = ({ member, workers = [] }: PartitionRow): string =>
+    member === null ? '' : workers.length > 1 ? `${workers.length} members` : (clients.get(member) ?? member)
   return (
     <Table<(typeof partitions)[number]>
       label="partitions"
       rows={partitions}
       rowKey={({ topic, partition }) => `${topic} ${partition}`}
       href={({ topic }) => topicHref({ name: topic })}
-      filter={(row) => `${row.topic} ${readerOf(row)} ${row.member ?? ''}`}
+      filter={(row) => `${row.topic} ${readerOf(row)} ${row.workers?.join(' ') ?? row.member ?? ''}`}
       address=""
       empty={
         <Empty icon="topics" title="No partitions">
@@ -202,28 +215,35 @@ function Partitions({ detail: { partitions, members } }: { detail: GroupDetail }
               <Text value={readerOf(row)} />
             ),
         }),
-        figures('Committed', ({ committed }) => committed, count, {
-          optional: true,
-          width: 124,
-          cell: ({ topic, partition, committed, lag }) =>
-            committed !== null && lag && may('messages') ? (
-              <a
-                href={href(['topics', topic, 'messages'], {
-                  view: 'oldest',
-                  partitions: partition,
-                  offset: committed,
-                })}
-                title="Show the records that wait"
-              >
-                {count(committed)}
-              </a>
-            ) : (
-              count(committed)
-            ),
-        }),
+        figures(
+          group.protocol === 'share' ? 'Start offset' : 'Committed',
+          ({ committed }) => committed,
+          count,
+          {
+            optional: true,
+            width: 124,
+            cell: ({ topic, partition, committed, lag }) =>
+              committed !== null && lag && may('messages') ? (
+                <a
+                  href={href(['topics', topic, 'messages'], {
+                    view: 'oldest',
+                    partitions: partition,
+                    offset: committed,
+                  })}
+                  title="Show the records that wait"
+                >
+                  {count(committed)}
+                </a>
+              ) : (
+                count(committed)
+              ),
+          },
+        ),
         figures('End offset', ({ end }) => end, count, { optional: true, width: 124 }),
         figures('Behind', ({ lagSeconds }) => lagSeconds, seconds, OPTIONAL),
         ...lagColumn(partitions),
+        ...(partitions.some(({ failedDeliveries }) => failedDeliveries) ? [FAILED] : []),
+        ...(partitions.some(({ discarded }) => discarded) ? [DISCARDED] : []),
         ...(partitions.some(({ deleted }) => deleted) ? [DELETED] : []),
         ...(partitions.some(({ beyond }) => beyond) ? [BEYOND] : []),
       ]}
@@ -242,7 +262,8 @@ function Members({ detail: { group, members } }: { detail: GroupDetail }) {
       address=""
       empty={
         <Empty icon="groups" title="No members">
-          No consumer of this group runs now. Its offsets stay until they expire.
+          No consumer of this group runs now.
+          {group.protocol !== 'share' && ' Its offsets stay until they expire.'}
         </Empty>
       }
       columns={[

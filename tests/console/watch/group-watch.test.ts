@@ -1,5 +1,5 @@
 /** The cases that tests/console/week/ does not play. */
-import type { OffsetPicture } from '../../../console/picture/picture.ts'
+import type { OffsetPicture, QueuePicture } from '../../../console/picture/picture.ts'
 import { isEffectOf } from '../../../diagnosis/effects.ts'
 import { withEvidence } from '../../../diagnosis/evidence.ts'
 import { finding } from '../../support/alerting-consoles.ts'
@@ -318,4 +318,45 @@ test.each([
   })
   await scene.pass(70)
   expect(scene.watch.current).toMatchObject([{ kind: 'group-unclear', severity: 'notice', about: 'job' }])
+})
+
+describe('a share group whose start offset stays', () => {
+  const NOTHING = {
+    failedDeliveries: 0,
+    isWindowFull: false,
+    pendingDeadLetters: 0,
+    deadLetterError: null,
+    deadLetters: 0,
+    discarded: 0,
+    expired: 0,
+  }
+  type Look = { lag?: number; end?: number; committed?: number } & Partial<QueuePicture>
+
+  function setQueue(scene: Scene, { lag = 50, end = 1_000, committed = 10, ...queue }: Look): void {
+    scene.setPartitions(partition({ end }))
+    scene.setGroups(group('mail', { lag, committed, queue: { ...NOTHING, ...queue } }, { isQueue: true }))
+  }
+
+  test.each<[string, (step: number) => Look, string[]]>([
+    ['finishes other records', (step) => ({ lag: 50 - step }), []],
+    ['keeps up with new records', (step) => ({ end: 1_000 + step }), []],
+    ['retries that record', (step) => ({ failedDeliveries: step }), []],
+    ['does nothing', () => ({}), ['group-still']],
+    ['only gets more records', (step) => ({ lag: 50 + step, end: 1_000 + step }), ['group-still']],
+  ])('and that %s', async (_, lookAt, found) => {
+    const scene = await settled('other')
+    for (let step = 0; step < 10; step++) {
+      setQueue(scene, lookAt(step))
+      scene.skip(20_000)
+    }
+    expect(scene.found).toEqual(found)
+  })
+
+  test('is not blamed for what it had discarded before the console came', async () => {
+    const scene = await settled('other', {}, (start) => setQueue(start, { discarded: 40, expired: 9 }))
+    setQueue(scene, { discarded: 42, expired: 9 })
+    expect(scene.watch.current.map(({ problem }) => problem)).toEqual([
+      'the share group mail has discarded 2 records of orders',
+    ])
+  })
 })

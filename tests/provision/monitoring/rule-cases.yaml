@@ -211,6 +211,8 @@ tests:
         }
       - { series: 'brokerkit_group_problem{consumergroup="a", kind="group-missed"}', values: '1+0x20' }
       - { series: 'brokerkit_group_problem{consumergroup="a", kind="group-beyond-end"}', values: '1+0x20' }
+      - { series: 'brokerkit_group_problem{consumergroup="a", kind="queue-blocked"}', values: '1+0x20' }
+      - { series: 'brokerkit_group_problem{consumergroup="a", kind="queue-discards"}', values: '1+0x20' }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 3m
@@ -221,6 +223,8 @@ tests:
           - { labels: '{alertname="KafkaGroupNearRetention"}', value: 1 }
           - { labels: '{alertname="KafkaGroupMissedRecords"}', value: 1 }
           - { labels: '{alertname="KafkaGroupBeyondEnd"}', value: 1 }
+          - { labels: '{alertname="KafkaQueueBlocked"}', value: 1 }
+          - { labels: '{alertname="KafkaQueueDiscards"}', value: 1 }
   - name: a mirror in trouble
     interval: 15s
     input_series:

@@ -1,0 +1,56 @@
+/** The same four calls for a consumer group and for a share group, whose offsets are its start offsets. */
+import * as admin from '../../client/admin/groups.ts'
+import * as shares from '../../client/admin/share-groups.ts'
+import type { Cluster, TopicPartition } from '../../client/cluster.ts'
+import type { KafkaError } from '../../common/protocol/errors.ts'
+import { SOON } from './support.ts'
+
+type Result = { readonly error?: KafkaError | undefined }
+type Offset = TopicPartition & { readonly offset: number }
+
+export interface GroupCalls {
+  readonly id: string
+  readonly cluster: Cluster
+  describe(): Promise<{
+    readonly state: string
+    readonly members: readonly Pick<admin.GroupMember, 'clientId' | 'host'>[]
+  }>
+  offsets(): Promise<readonly Offset[]>
+  alter(offsets: readonly Offset[]): Promise<readonly (TopicPartition & Result)[]>
+  /** `offsets` are all those of one topic. */
+  delete(offsets: readonly Offset[]): Promise<readonly Result[]>
+}
+
+export function consumerGroupCalls(cluster: Cluster, id: string): GroupCalls {
+  return {
+    id,
+    cluster,
+    describe: () => admin.describeGroup(cluster, id, SOON),
+    offsets: () => admin.listGroupOffsets(cluster, id, SOON),
+    alter: (offsets) => admin.alterGroupOffsets(cluster, id, offsets, SOON),
+    delete: (offsets) => admin.deleteGroupOffsets(cluster, id, offsets, SOON),
+  }
+}
+
+export function shareGroupCalls(cluster: Cluster, id: string): GroupCalls {
+  return {
+    id,
+    cluster,
+    describe: () => shares.describeShareGroup(cluster, id, SOON),
+    offsets: async () =>
+      (await shares.listShareGroupOffsets(cluster, id, undefined, SOON)).flatMap((one) => {
+        if (one.error) throw one.error
+        return one.startOffset === null
+          ? []
+          : { topic: one.topic, partition: one.partition, offset: one.startOffset }
+      }),
+    alter: (offsets) =>
+      shares.alterShareGroupOffsets(
+        cluster,
+        id,
+        offsets.map((one) => ({ ...one, startOffset: one.offset })),
+        SOON,
+      ),
+    delete: (offsets) => shares.deleteShareGroupOffsets(cluster, id, [offsets[0]!.topic], SOON),
+  }
+}
