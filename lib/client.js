@@ -11712,15 +11712,18 @@ var CLOSE_SESSION = -1;
 init_node_20();
 var PROBE_MS = 50;
 var SHORT_WAIT_MS = 100;
+var IDLE_FETCHES = 10;
 var OVERDUE_MS3 = 1e3;
 function planFetches(sources, canFetch, { wanted, maxWaitMs, nowMs: nowMs2 }) {
   const hasRecords = (source) => source.emptyFetches === 0;
   const isFlowing = sources.some(hasRecords);
+  const isIdle = sources.every(({ emptyFetches, locks }) => emptyFetches >= IDLE_FETCHES && locks.isEmpty);
   const dueMsOf = ({ emptyFetches, fetchedAtMs, pausedUntilMs }) => Math.max(pausedUntilMs, isFlowing ? fetchedAtMs + Math.min(PROBE_MS, 2 ** emptyFetches - 1) : 0);
   const waitMsOf = ({ locks }) => {
     if (isFlowing || locks.hasUnsent) return 0;
     if (locks.isEmpty && (sources.length === 1 || wanted >= 2 * sources.length)) return maxWaitMs;
-    return Math.min(maxWaitMs, Math.ceil(SHORT_WAIT_MS * Math.min(1, wanted / sources.length)));
+    const roundMs = isIdle ? maxWaitMs : SHORT_WAIT_MS;
+    return Math.min(maxWaitMs, Math.ceil(roundMs * Math.min(1, wanted / sources.length)));
   };
   let free = wanted;
   for (const { request } of sources)
@@ -12505,7 +12508,7 @@ var ShareSession = class {
     const asked = this.partitions;
     const forgotten = this.#told.filter((partition) => !asked.includes(partition));
     this.#told = asked;
-    this.emptyFetches += 1;
+    let hasRecords = false;
     await this.#exchange(sending, { maxRecords, maxWaitMs }, async (connection) => {
       const request = {
         ...this.#identity,
@@ -12533,11 +12536,13 @@ var ShareSession = class {
         if (error === void 0) this.#receive(partition, answer, response.acquisitionLockTimeoutMs);
         else this.#refused(partition, error, answer.currentLeader, response.nodeEndpoints);
         hasFailed ||= error !== void 0;
+        hasRecords ||= answer.acquiredRecords.length > 0;
       }
       this.pausedUntilMs = performance.now() + response.throttleTimeMs;
-      if (hasFailed && this.emptyFetches > 0) this.#backOff();
+      if (hasFailed && !hasRecords) this.#backOff();
       else this.#failures = 0;
     });
+    this.emptyFetches = hasRecords ? 0 : this.emptyFetches + 1;
     this.fetchedAtMs = performance.now();
   }
   acknowledge(sending, shareSessionEpoch = this.#epoch) {
@@ -12595,7 +12600,6 @@ var ShareSession = class {
       this.#background.settings
     );
     const [grant, nowMs2] = [{ holder: locks, partition }, performance.now()];
-    this.emptyFetches = 0;
     locks.replace(partition, acquiredRecords);
     for (const record of records) {
       const range = { firstOffset: record.offset, lastOffset: record.offset };

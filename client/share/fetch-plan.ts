@@ -22,6 +22,8 @@ export interface FetchPlan<One> {
 const PROBE_MS = 50
 /** The longest wait while the member has records of that broker, or can take too few to wait at all brokers. */
 const SHORT_WAIT_MS = 100
+/** After so many empty fetches from each broker, the member is idle. It then takes `maxWaitMs` for one round of them. */
+const IDLE_FETCHES = 10
 /** A broker that is this late loses its part, so that a frozen one does not stop the work. */
 const OVERDUE_MS = 1000
 
@@ -33,12 +35,14 @@ export function planFetches<One extends Source>(
 ): FetchPlan<One> {
   const hasRecords = (source: One): boolean => source.emptyFetches === 0
   const isFlowing = sources.some(hasRecords)
+  const isIdle = sources.every(({ emptyFetches, locks }) => emptyFetches >= IDLE_FETCHES && locks.isEmpty)
   const dueMsOf = ({ emptyFetches, fetchedAtMs, pausedUntilMs }: One): number =>
     Math.max(pausedUntilMs, isFlowing ? fetchedAtMs + Math.min(PROBE_MS, 2 ** emptyFetches - 1) : 0)
   const waitMsOf = ({ locks }: One): number => {
     if (isFlowing || locks.hasUnsent) return 0
     if (locks.isEmpty && (sources.length === 1 || wanted >= 2 * sources.length)) return maxWaitMs
-    return Math.min(maxWaitMs, Math.ceil(SHORT_WAIT_MS * Math.min(1, wanted / sources.length)))
+    const roundMs = isIdle ? maxWaitMs : SHORT_WAIT_MS
+    return Math.min(maxWaitMs, Math.ceil(roundMs * Math.min(1, wanted / sources.length)))
   }
 
   let free = wanted

@@ -99,7 +99,7 @@ export class ShareSession {
     const asked = this.partitions
     const forgotten = this.#told.filter((partition) => !asked.includes(partition))
     this.#told = asked
-    this.emptyFetches += 1
+    let hasRecords = false
     await this.#exchange(sending, { maxRecords, maxWaitMs }, async (connection) => {
       const request = {
         ...this.#identity,
@@ -129,11 +129,13 @@ export class ShareSession {
         if (error === undefined) this.#receive(partition, answer, response.acquisitionLockTimeoutMs)
         else this.#refused(partition, error, answer.currentLeader, response.nodeEndpoints)
         hasFailed ||= error !== undefined
+        hasRecords ||= answer.acquiredRecords.length > 0
       }
       this.pausedUntilMs = performance.now() + response.throttleTimeMs
-      if (hasFailed && this.emptyFetches > 0) this.#backOff()
+      if (hasFailed && !hasRecords) this.#backOff()
       else this.#failures = 0
     })
+    this.emptyFetches = hasRecords ? 0 : this.emptyFetches + 1
     this.fetchedAtMs = performance.now()
   }
 
@@ -205,7 +207,6 @@ export class ShareSession {
       this.#background.settings,
     )
     const [grant, nowMs] = [{ holder: locks, partition }, performance.now()]
-    this.emptyFetches = 0
     locks.replace(partition, acquiredRecords)
     for (const record of records) {
       const range = { firstOffset: record.offset, lastOffset: record.offset }

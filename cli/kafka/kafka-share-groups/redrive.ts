@@ -39,7 +39,7 @@ export async function redrive(session: ShareSession): Promise<void> {
   try {
     for (const range of ranges) await run.through(range)
   } catch (error) {
-    session.complain(`${messageOf(error)} The next run goes on from there.`)
+    session.complain(`${messageOf(error)} The remaining letters wait for the next run.`)
   }
 
   const topics = Array.from(run.counts, ([topic, records]) => ({ topic, records }))

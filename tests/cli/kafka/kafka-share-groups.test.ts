@@ -6,10 +6,14 @@ import {
   Producer,
   type ProducerRecord,
 } from '../../../client/api.ts'
+import { numbers } from '../../client/producer/scene.ts'
 import { Scene } from '../../client/share/scene.ts'
 import { type Output, runOurs, type Surroundings } from '../harness/in-process.ts'
 
-const scene = new Scene()
+const scene = new Scene(1, {
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'allow.everyone.if.no.acl.found': 'true',
+})
 
 function run(line: string, surroundings?: Surroundings): Promise<Output> {
   return runOurs(`${line} --bootstrap-server ${scene.brokers.bootstrap[0]}`, surroundings)
@@ -95,6 +99,24 @@ describe('--redrive', () => {
     },
   )
 
+  test('finds the originals of many letters in several partitions', async () => {
+    await scene.topic({
+      name: 'dlq.many',
+      partitions: 2,
+      configs: { 'errors.deadletterqueue.group.enable': 'true' },
+    })
+    await scene.queue(
+      numbers(2500),
+      { 'errors.deadletterqueue.topic.name': 'dlq.many' },
+      { name: 'many', partitions: 3 },
+    )
+    await reject('many', 2500)
+    expect((await redrive('many')).code).toBe(0)
+    const { stdout } = await run('kafka-console-share-consumer --topic many --group many --max-messages 2500')
+    expect(stdout.trim().split('\n').sort()).toEqual(numbers(2500).sort())
+    await scene.drained('many')
+  })
+
   test('leaves the letters of other groups to their own runs', async () => {
     await queue('first', ['a'])
     await queue('second', ['b'], { letters: 'dlq.first' })
@@ -145,6 +167,24 @@ describe('--redrive', () => {
     await limit('5000')
     expect((await redrive('small')).code).toBe(0)
     expect(await recordsOf('small', 2)).toEqual([`${large} ${large}`, 'b b'])
+  })
+
+  test('sends nothing that it cannot note, and needs only the permissions that the manual names', async () => {
+    const allow = (what: string) =>
+      run(`kafka-acls --add --allow-principal User:ANONYMOUS --operation ${what}`)
+    await queue('guarded', ['a'], { copy: false })
+    await reject('guarded', 1)
+    await allow('DescribeConfigs --group guarded')
+    await allow('Read --topic guarded --topic dlq.guarded')
+    await allow('Write --topic guarded')
+    await allow('Describe --group guarded.redrive')
+    expect(await redrive('guarded')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('guarded.redrive'),
+    })
+    await allow('Read --group guarded.redrive')
+    expect((await redrive('guarded')).code).toBe(0)
+    expect(await recordsOf('guarded', 1)).toEqual(['a a'])
   })
 
   test('loses no letter at Ctrl+C', async () => {

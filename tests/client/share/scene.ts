@@ -39,13 +39,16 @@ export class Scene {
   #names = 0
 
   /** To be called where tests are declared. */
-  constructor(brokers = 1) {
+  constructor(brokers = 1, settings: Settings = {}) {
     let server: { readonly bootstrap: readonly string[]; stop(): Promise<void> }
     beforeAll(async () => {
       server =
         brokers === 1 && process.env['BROKERKIT_ON_KAFKA'] === 'true'
           ? await startKafka()
-          : (this.brokers = await startCluster({ brokers, overrides: QUICK_SHARE_GROUPS }))
+          : (this.brokers = await startCluster({
+              brokers,
+              overrides: { ...QUICK_SHARE_GROUPS, ...settings },
+            }))
       this.cluster = new Cluster({ bootstrap: server.bootstrap })
       this.#producer = new Producer(this.cluster)
     }, 180_000)
