@@ -131,7 +131,7 @@ async function rateOf(scene: Scene, group: string, threads: number): Promise<num
   const output = await runTool(
     scene,
     'ShareConsumerPerformance',
-    `--topic jobs --group ${group} --threads ${threads} --num-records ${RECORDS}`,
+    `--topic jobs --group ${group} --threads ${threads} --num-records ${RECORDS} --timeout ${LIMIT_MS}`,
   )
   const [names, figures] = output
     .split('\n')

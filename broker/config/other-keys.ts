@@ -3,6 +3,7 @@
  * why they have no effect, so that it starts with a server.properties that was written for Kafka. An entry that ends
  * in a dot stands for every key that begins with it.
  */
+import { SHARE_GROUP_KEYS } from './keys/broker-share-groups.ts'
 import { splitKey } from './listener-keys.ts'
 
 interface KeysWithoutEffect {
@@ -198,7 +199,7 @@ const TABLE: readonly KeysWithoutEffect[] = [
     keys: ['group.coordinator.rebalance.protocols', 'group.coordinator.new.enable'],
   },
   {
-    why: 'share groups keep their state in __consumer_offsets, and have one assignor that runs at once',
+    why: 'share groups keep their state in __consumer_offsets and have one assignor, so only the keys under "Share groups" count',
     keys: ['group.share.', 'share.'],
   },
   { why: 'there are no Streams groups', keys: ['group.streams.'] },
@@ -251,7 +252,7 @@ for (const { why, keys } of TABLE) {
 
 /** Why a key of Apache Kafka has no effect here. Returns undefined for all other keys. */
 export function whyWithoutEffect(key: string): string | undefined {
-  if (splitKey(key) !== undefined) return undefined
+  if (splitKey(key) !== undefined || Object.hasOwn(SHARE_GROUP_KEYS, key)) return undefined
   return exact.get(key) ?? prefixes.find(([prefix]) => key.startsWith(prefix))?.[1]
 }
 

@@ -48,12 +48,14 @@ describe('ApiVersions', () => {
     const finalized = [
       { name: 'group.version', minVersionLevel: 1, maxVersionLevel: 1 },
       { name: 'metadata.version', minVersionLevel: 30, maxVersionLevel: 30 },
+      { name: 'share.version', minVersionLevel: 1, maxVersionLevel: 1 },
       { name: 'transaction.version', minVersionLevel: 2, maxVersionLevel: 2 },
     ]
     expect(await client.request(ApiVersions, 4, software)).toMatchObject({
       supportedFeatures: [
         { name: 'group.version', minVersion: 0, maxVersion: 1 },
         metadataVersion,
+        { name: 'share.version', minVersion: 0, maxVersion: 1 },
         { name: 'transaction.version', minVersion: 0, maxVersion: 2 },
       ],
       finalizedFeaturesEpoch: 1,

@@ -20,7 +20,7 @@ test.each([
   ['metadata.version', 31, UPGRADE, /metadata\.version is 30 in this release .* cannot become 31/],
   ['transaction.version', 1, DOWNGRADE, /transaction\.version is 2 in this release .* cannot become 1/],
   ['group.version', 0, DOWNGRADE, /cannot become 0/],
-  ['share.version', 1, UPGRADE, /no feature "share\.version", only group\.version, metadata\.version/],
+  ['streams.version', 1, UPGRADE, /no feature "streams\.version", only group\.version, metadata\.version/],
   ['group.version', 1, 9, /no upgrade type 9/],
 ])('%s=%i by upgrade type %i is refused, and says why', (feature, level, upgradeType, why) => {
   expect(() => update(feature, level, upgradeType)).toThrow(

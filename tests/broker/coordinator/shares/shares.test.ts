@@ -224,7 +224,7 @@ test('records that were deleted before the group had them are counted', async ()
 describe('a rejected record', () => {
   test('is counted as discarded without a dead-letter topic', async () => {
     const queue = await queueOf(['a'])
-    await queue.take(1, reject)
+    expect(await queue.take(1, reject)).toHaveLength(1)
     await queue.shows({ lag: 0, discarded: 1, deadLetters: 0 })
   })
 
@@ -253,6 +253,7 @@ describe('a rejected record', () => {
       lag: 1,
       deadLetterError: 'the group reads dlq.loop itself, so each dead letter would come back to it',
     })
+    expect(await client.readAll('dlq.loop', 0)).toEqual(['a'])
   })
 
   test('gets a dead letter without a copy if it is too large', async () => {
