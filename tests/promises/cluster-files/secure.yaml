@@ -27,5 +27,7 @@ users:
     alterConfigs: [orders]
 topics:
   orders: { partitions: 6, replicas: 3, settings: { encryption.key: main, retention.ms: -1 } }
+queues:
+  jobs: { partitions: 3, group: { share.delivery.count.limit: 10 }, workers: [shop], producers: [shop] }
 oauth: { issuer: 'https://login.example.com', audience: kafka, jwksUrl: 'https://login.example.com/keys' }
 tls: { certificate: kafka-chain.pem, key: kafka-key.pem, authority: company-ca.pem }

@@ -6,6 +6,7 @@ import { execa } from 'execa'
 import { parse } from 'yaml'
 
 import { alterGroupOffsets } from '../../../client/admin/groups.ts'
+import { alterShareGroupOffsets } from '../../../client/admin/share-groups.ts'
 import { Cluster } from '../../../client/cluster.ts'
 import { connectorMetrics } from '../../../common/runtime/connector-metrics.ts'
 import { METRICS } from '../../../common/runtime/metric-table.ts'
@@ -73,6 +74,7 @@ await describeWith(prometheus, 'Prometheus', (programs) => {
     await client.produceTo(broker.address, 'unknown', 0, ['c'])
     await client.readAll('orders', 0)
     await alterGroupOffsets(cluster, 'billing', [{ topic: 'orders', partition: 0, offset: 1 }])
+    await alterShareGroupOffsets(cluster, 'mail', [{ topic: 'orders', partition: 0, startOffset: 1 }])
     const nodes = [{ id: broker.id, address: '127.0.0.1', brokers: [{ id: broker.id, port: broker.port }] }]
     const page = await startTestConsole({ bootstrap: broker.address, settings: { place: 'hosts', nodes } })
     stack.defer(() => page.stop())
