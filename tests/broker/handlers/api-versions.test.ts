@@ -58,13 +58,13 @@ describe('ApiVersions', () => {
         { name: 'share.version', minVersion: 0, maxVersion: 1 },
         { name: 'transaction.version', minVersion: 0, maxVersion: 2 },
       ],
-      finalizedFeaturesEpoch: 1,
+      finalizedFeaturesEpoch: 2,
       finalizedFeatures: finalized,
     })
     // Clients of v3 cannot read a minimum version of 0, so v3 leaves these features out.
     expect(await client.request(ApiVersions, 3, software)).toMatchObject({
       supportedFeatures: [metadataVersion],
-      finalizedFeaturesEpoch: 1,
+      finalizedFeaturesEpoch: 2,
       finalizedFeatures: finalized,
     })
   })
