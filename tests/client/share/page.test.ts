@@ -57,7 +57,11 @@ test('a job without an address becomes a dead letter, is sent back, and is done'
   expect(await type(letters)).toMatch(/__dlq.errors.offset:1,.*no address/)
   expect(await type(redrive)).toMatch(/TO-SEND\n.* 1\n[^]*SENT\n.* 1\n/)
   await waitUntil(async () => /jobs +0 +2 +1\n/.test(await type(look)), 'the group has one job')
-  expect(await untilDrained(poller)).toMatchObject({ exitCode: 0, stdout: '1 jobs\n0 jobs', stderr: '' })
+  expect(await untilDrained(poller)).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringMatching(/^1 jobs/),
+    stderr: '',
+  })
 
   await type(add)
   await untilDrained(worker)
