@@ -45,3 +45,16 @@ test.each([
   expect(process.threadCpuUsage(before).user / 1000).toBeLessThan(100)
   expect(errorName(response!.responses[0]!.errorCode)).toBe(error)
 })
+
+test('whoever names a dead-letter topic needs Write on it, because the broker writes with its own rights', async () => {
+  const access: Access = {
+    ...FULL_ACCESS,
+    allows: (_operation, type, name) => type === 'Group' || name === 'dlq.own',
+  }
+  const name = async (value: string): Promise<string> => {
+    const configs = [{ name: 'errors.deadletterqueue.topic.name', value }]
+    const request = { resources: [{ resourceType: 32, resourceName: 'g', configs }], validateOnly: true }
+    return errorName((await alterConfigs(request, { ...broker.context(2), access }))!.responses[0]!.errorCode)
+  }
+  expect([await name('dlq.foreign'), await name('dlq.own')]).toEqual(['TOPIC_AUTHORIZATION_FAILED', 'NONE'])
+})
