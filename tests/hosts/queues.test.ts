@@ -47,7 +47,7 @@ await describeWith(hostsWithEtcd, 'a queue on three hosts', (needed) => {
   }
 
   test('add-queue asks for an upgrade, and then works', async () => {
-    used.trial.keys = { broker: { processes: 1 } }
+    used.trial.keys = { security: 'none', broker: { processes: 1 } }
     unpackFormerRelease(former, '0.5.0')
     await execa(process.execPath, used.trial.commandLineOf(former))
     cluster = new Cluster({ bootstrap: used.trial.bootstrap })
