@@ -195,7 +195,7 @@ describe('work', () => {
     const queue = await scene.queue(['a'])
     const consumer = scene.consumer(queue)
     await consumer.work(queue, () => consumer.close())
-    expect(await listShareGroupOffsets(scene.cluster, queue)).toMatchObject([{ startOffset: 1 }])
+    expect(await listShareGroupOffsets(scene.cluster, queue)).toMatchObject([{ lag: 0 }])
   })
 
   test('a stop fails if a handler does not end in time, and its record comes again', async () => {
