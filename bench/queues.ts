@@ -15,7 +15,7 @@ import { markdownTable } from './markdown.ts'
 import { median } from './measures.ts'
 import type { ClusterPart, PartOptions } from './parts.ts'
 
-const [RECORDS, RECORD_BYTES, PARTITIONS, RUNS] = [2_000_000, 100, 3, 5]
+const [RECORDS, RECORD_BYTES, PARTITIONS, RUNS] = [1_000_000, 100, 3, 3]
 const THREADS = [1, 4]
 const KILLS = { ours: 10, kafka: 3 }
 const LIMIT_MS = 300_000
@@ -73,7 +73,7 @@ async function measure(
     report(`${name}, ${title}: ${value}`)
   }
   try {
-    const cases = THREADS.map((threads) => ({ threads, title: `${threads} consumers: records/s` })).filter(
+    const cases = THREADS.map((threads) => ({ threads, title: `--threads ${threads}: records/s` })).filter(
       ({ title }) => title.includes(only),
     )
     if (cases.length > 0) await fill(scene)
