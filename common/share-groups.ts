@@ -21,6 +21,14 @@ export const DEAD_LETTER_HEADERS = {
   group: '__dlq.errors.group',
   deliveryCount: '__dlq.errors.delivery.count',
   message: '__dlq.errors.message',
-  /** Our own: "true" if the letter has the key, the value and the headers of the record. */
+  /** Our own, like the next one. A topic that is created again has another id. */
+  topicId: '__dlq.errors.topic.id',
+  /** "true" if the letter has the key, the value and the headers of the record. */
   isCopy: '__dlq.errors.copy',
 } as const
+
+/**
+ * `kafka-share-groups --redrive` notes how far it has read the dead letters of group G in the start offsets of the share group `G.redrive`.
+ * That group never has members. A consumer group's offsets would expire.
+ */
+export const REDRIVE_SUFFIX = '.redrive'

@@ -58,7 +58,7 @@ export function blockedProblem(
 
 export function unwrittenProblem(
   id: string,
-  { topic, partition }: InPartition,
+  { topic }: InPartition,
   letters: number,
   reason: string,
   limits: Limits,
@@ -69,7 +69,7 @@ export function unwrittenProblem(
     ...subject(
       id,
       [...new Set([topic, ...targets])],
-      `cannot write ${counted(letters, 'dead letter')} of ${topic}-${partition}`,
+      `cannot write ${counted(letters, 'dead letter')} of ${topic}`,
     ),
     cause: `${inLine(reason, MAX_REASON_CHARS).replace(/[.\s]+$/, '')}.`,
     ...cureOfUnwritten(id, topic, reason, limits),
@@ -81,7 +81,7 @@ function cureOfUnwritten(id: string, source: string, reason: string, { toolOptio
   if (topic === undefined)
     return cure`repair the topic of its dead letters, or name another one. To see its name: [[kafka-configs ${toolOptions} --describe --group ${typedName(id, 'GROUP')}]]`
   return lack === 'exist'
-    ? cure`for a queue of cluster.yaml, run apply. Otherwise create the topic, and add --config encryption.key=KEY if ${source} has a key: [[kafka-topics ${toolOptions} --create --topic ${topic} --config ${TAKES_DEAD_LETTERS}]]`
+    ? cure`if add-queue has declared the queue, run apply. Otherwise create the topic, and add --config encryption.key=KEY if ${source} has a key: [[kafka-topics ${toolOptions} --create --topic ${topic} --config ${TAKES_DEAD_LETTERS}]]`
     : cure`[[kafka-configs ${toolOptions} --alter --topic ${topic} --add-config ${TAKES_DEAD_LETTERS}]]`
 }
 
@@ -102,7 +102,7 @@ export function discardsProblem(
       `has discarded ${counted(sure, 'record')} of ${topic}${hasOtherTopics ? ' and other topics' : ''}`,
     ),
     ...(nowMs - atMs >= MISSED_MS && { severity: 'notice' }),
-    ...cure`the workers' logs may name these records. To keep further ones as dead letters: [[${create}]]; then: [[${use}]]`,
+    ...cure`the workers' logs may name these records. To keep further ones as dead letters, remove errors.deadletterqueue.topic.name from the queue's entry if add-queue has declared it, and run apply. Otherwise: [[${create}]]; then: [[${use}]]`,
   }
 }
 

@@ -8069,7 +8069,7 @@ async function askCoordinator(background, lane, use) {
   }
 }
 var ADVICE = {
-  INCONSISTENT_GROUP_PROTOCOL: " The members of a group must have an assignor in common (partition.assignment.strategy).",
+  INCONSISTENT_GROUP_PROTOCOL: " The members of a group must have an assignor in common (partition.assignment.strategy). If the id is that of a share group, use ShareConsumer or another groupId.",
   INVALID_SESSION_TIMEOUT: " Set session.timeout.ms between the broker's group.min.session.timeout.ms and group.max.session.timeout.ms.",
   GROUP_MAX_SIZE_REACHED: " The group has as many members as the broker allows."
 };
@@ -10484,6 +10484,11 @@ var Readers = class {
   /** Without `partitions`, it means all. A timer may resume a partition that has gone to another member, so that is no error. */
   setPaused(partitions, isPaused) {
     const { keepPauses } = this.#background.settings;
+    const wrong = partitions?.find(({ partition }) => partition === void 0);
+    if (wrong !== void 0)
+      throw new RangeError(
+        `${isPaused ? "pause" : "resume"} got ${JSON.stringify(wrong)}. Write { topic, partition } for each partition, or nothing for all.`
+      );
     const readers = partitions?.flatMap(
       (one) => isPaused && !keepPauses ? this.get(one) : this.find(one) ?? []
     );
@@ -12301,6 +12306,7 @@ function readAcquired(partition, bytes, acquired, settings) {
         if (next <= batch.lastOffset) read2(batch);
         skipTo(batch.lastOffset + 1);
       } catch (error) {
+        if (isOneOf(error, "UNSUPPORTED_COMPRESSION_TYPE")) result.failure = error;
         skipTo(batch.lastOffset + 1, textOf3(error));
       }
     }
@@ -12593,7 +12599,7 @@ var ShareSession = class {
   #receive(partition, { records: bytes, acquiredRecords }, lockMs) {
     if (acquiredRecords.length === 0) return;
     const { locks } = this;
-    const { records, gaps, unreadable } = readAcquired(
+    const { records, gaps, unreadable, failure } = readAcquired(
       partition,
       bytes,
       acquiredRecords,
@@ -12613,6 +12619,7 @@ var ShareSession = class {
         `The batch with offsets ${range.firstOffset} to ${range.lastOffset} of ${partitionName(partition)} cannot be read: ${range.why}. These records are released, and count as failed deliveries.`
       );
     }
+    if (failure !== void 0) this.#background.fail(failure);
   }
   #refused(partition, error, { leaderId, leaderEpoch }, endpoints) {
     if (!error.retriable && !isOneOf(error, "UNKNOWN_SERVER_ERROR", "FENCED_STATE_EPOCH"))

@@ -55,12 +55,6 @@ export interface ShareGroupOffset {
   readonly expired: number
 }
 
-/**
- * `kafka-share-groups --redrive` notes how far it has read the dead letters of group G in the start offsets of the share group `G.redrive`.
- * That group never has members. A consumer group's offsets would expire.
- */
-export const REDRIVE_SUFFIX = '.redrive'
-
 type DescribedGroup = DecodedResponse<typeof ShareGroupDescribe>['groups'][number]
 type DescribedOffsets = DecodedResponse<typeof DescribeShareGroupOffsets>['groups'][number]
 

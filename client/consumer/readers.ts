@@ -109,6 +109,11 @@ export class Readers {
   /** Without `partitions`, it means all. A timer may resume a partition that has gone to another member, so that is no error. */
   setPaused(partitions: readonly TopicPartition[] | undefined, isPaused: boolean): void {
     const { keepPauses } = this.#background.settings
+    const wrong = partitions?.find(({ partition }) => partition === undefined)
+    if (wrong !== undefined)
+      throw new RangeError(
+        `${isPaused ? 'pause' : 'resume'} got ${JSON.stringify(wrong)}. Write { topic, partition } for each partition, or nothing for all.`,
+      )
     const readers = partitions?.flatMap((one) =>
       isPaused && !keepPauses ? this.get(one) : (this.find(one) ?? []),
     )

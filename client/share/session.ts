@@ -200,7 +200,7 @@ export class ShareSession {
   #receive(partition: SharePartition, { records: bytes, acquiredRecords }: Answer, lockMs: number): void {
     if (acquiredRecords.length === 0) return
     const { locks } = this
-    const { records, gaps, unreadable } = readAcquired(
+    const { records, gaps, unreadable, failure } = readAcquired(
       partition,
       bytes,
       acquiredRecords,
@@ -220,6 +220,7 @@ export class ShareSession {
         `The batch with offsets ${range.firstOffset} to ${range.lastOffset} of ${partitionName(partition)} cannot be read: ${range.why}. These records are released, and count as failed deliveries.`,
       )
     }
+    if (failure !== undefined) this.#background.fail(failure)
   }
 
   #refused(

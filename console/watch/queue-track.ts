@@ -1,5 +1,5 @@
 /** Follows what only a share group has. Its backlog is judged like the lag of a consumer group, in group-track.ts. */
-import { REDRIVE_SUFFIX } from '../../client/admin/share-groups.ts'
+import { REDRIVE_SUFFIX } from '../../common/share-groups.ts'
 import { STILL_MS, type GroupLimits } from '../../diagnosis/group-problems.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { blockedProblem, unwrittenProblem, type QueueStatus } from '../../diagnosis/queue-problems.ts'
@@ -65,7 +65,7 @@ export function hasUnwritten({ queue }: OffsetPicture): boolean {
   return queue !== undefined && queue.pendingDeadLetters > 0 && queue.deadLetterError !== null
 }
 
-/** Names one partition: the first whose dead letters fail, or else the one that has been held back for the longest time. */
+/** Names the first topic whose dead letters fail, or else the partition that has been held back for the longest time. */
 export function blockProblems(
   id: string,
   offsets: readonly OffsetPicture[],
@@ -73,8 +73,9 @@ export function blockProblems(
 ): Problem[] {
   const unwritten = offsets.find(hasUnwritten)
   if (unwritten !== undefined) {
-    const { pendingDeadLetters, deadLetterError } = unwritten.queue!
-    return [unwrittenProblem(id, unwritten, pendingDeadLetters, deadLetterError!, limits)]
+    const ofTopic = offsets.filter((one) => one.topic === unwritten.topic && hasUnwritten(one))
+    const letters = ofTopic.reduce((sum, { queue }) => sum + queue!.pendingDeadLetters, 0)
+    return [unwrittenProblem(id, unwritten, letters, unwritten.queue!.deadLetterError!, limits)]
   }
   const [first] = offsets
     .filter((one) => isBlocked(one) && one.member !== null)

@@ -2,7 +2,7 @@
 import { GROUP_KEYS, isGroupKey } from '../../broker/config/group-keys.ts'
 import { problemOf } from '../../broker/config/key-row.ts'
 import { nearestKey } from '../../common/properties/nearest-key.ts'
-import { DEAD_LETTER_PREFIX } from '../../common/share-groups.ts'
+import { DEAD_LETTER_PREFIX, REDRIVE_SUFFIX } from '../../common/share-groups.ts'
 import type { Checked, ClusterFile } from './cluster-file.ts'
 import type { TopicSettings, UserSettings } from './security.ts'
 import type { ValuePath } from './yaml-source.ts'
@@ -21,6 +21,9 @@ type QueuesFile = Pick<ClusterFile, 'queues' | 'topics' | 'users'>
 export const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
 export const TAKES_DEAD_LETTERS = 'errors.deadletterqueue.group.enable'
 export const TOPIC_KEY = 'encryption.key'
+const MAX_BYTES = 'max.message.bytes'
+/** Room for the headers that a dead letter adds to its record. */
+const HEADER_BYTES = 4096
 
 export function groupSettingsOf(name: string, { group = {} }: QueueSettings): Record<string, string> {
   return {
@@ -56,11 +59,16 @@ export function withQueues<File extends QueuesFile>(file: File): File {
     const [, deadLetters] = topicsOfQueue(name, queue)
     if (deadLetters === undefined) continue
     const [{ replicas, settings }, listed] = [topics.get(name)!, topics.get(deadLetters)]
-    const key = settings?.[TOPIC_KEY]
+    const [key, maxBytes] = [settings?.[TOPIC_KEY], settings?.[MAX_BYTES]]
     topics.set(deadLetters, {
       ...(replicas !== undefined && { replicas }),
       ...listed,
-      settings: { [TAKES_DEAD_LETTERS]: true, ...(key && { [TOPIC_KEY]: key }), ...listed?.settings },
+      settings: {
+        [TAKES_DEAD_LETTERS]: true,
+        ...(key && { [TOPIC_KEY]: key }),
+        ...(maxBytes && { [MAX_BYTES]: Math.min(Number(maxBytes) + HEADER_BYTES, 2 ** 31 - 1) }),
+        ...listed?.settings,
+      },
     })
   }
   return {
@@ -86,6 +94,11 @@ export function checkQueues(
   report: (path: ValuePath, message: string) => void,
 ): void {
   for (const [name, queue] of Object.entries(queues)) {
+    if (name.endsWith(REDRIVE_SUFFIX))
+      report(
+        ['queues', name],
+        `a name that ends in ${REDRIVE_SUFFIX} is for the position of kafka-share-groups --redrive; choose another one`,
+      )
     for (const field of ['partitions', 'replicas', 'settings'] as const)
       if (field in queue && Object.hasOwn(topics, name))
         report(

@@ -35,7 +35,11 @@ export async function addQueue(
 ): Promise<AddedQueue> {
   const { file } = cluster
   const listed = file.queues && Object.hasOwn(file.queues, name) ? file.queues[name] : undefined
-  if (listed !== undefined && Object.keys(given).length > 0 && !isDeepStrictEqual(listed, given))
+  if (
+    listed !== undefined &&
+    Object.keys(given).length > 0 &&
+    ![given, { partitions: 1, ...given }].some((one) => isDeepStrictEqual(listed, one))
+  )
     throw new ProvisionError(
       `the queue ${name} exists already. Nothing was changed. To change it, edit it under queues in ${file.path}, and run: npm run provision`,
     )
@@ -49,7 +53,9 @@ export async function addQueue(
   const [image, groups] = await Promise.all([cluster.image(), cluster.shareGroups([name])])
   if (!groups.isServed) throw new ProvisionError(notServedText(name))
   if (groups.taken.length > 0) throw new ProvisionError(`${takenText(name)}. Nothing was changed.`)
-  const queue = listed ?? given
+  const hasTopic = image.topics.has(name) || Object.hasOwn(file.topics ?? {}, name)
+  // With more partitions, a long job holds up those that only its worker is assigned.
+  const queue = listed ?? (hasTopic ? given : { partitions: 1, ...given })
   if (listed === undefined)
     await cluster.edit(
       (text) => withQueue(text, name, queue, path.basename(file.path), file.environment),

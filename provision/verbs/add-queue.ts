@@ -18,9 +18,10 @@ export const addQueue = userVerb<QueueSettings>({
   options: [
     listOption('--workers <users>', 'users that may take its jobs'),
     listOption('--producers <users>', 'users that may add jobs'),
-    new Option('--partitions <count>', 'the partitions of its topic (default: num.partitions)').argParser(
-      parseCount,
-    ),
+    new Option(
+      '--partitions <count>',
+      'the partitions of its topic (default: 1, so that every worker can take every job)',
+    ).argParser(parseCount),
   ],
   locks: true,
   async perform(withCluster, { partitions, workers, producers }, [name]) {

@@ -66,17 +66,21 @@ export class DeadLetters {
     const bare: number[] = []
     let sizeBytes = 0
     for (const [index, record] of records.entries()) {
-      let letter = this.#letter(source, first[index]!, record)
-      let letterBytes = encodeBatch([letter]).length
-      const isBare = record === undefined || letterBytes > maxBytes
-      if (isBare) letterBytes = encodeBatch([(letter = this.#letter(source, first[index]!))]).length
-      sizeBytes += letterBytes
+      const letter = this.#letter(source, first[index]!, record)
+      sizeBytes += encodeBatch([letter]).length
       if (index > 0 && sizeBytes > Math.min(maxBytes, MAX_BYTES)) break
       letters.push(letter)
-      if (isBare && source.settings.copiesRecords) bare.push(first[index]!.offset)
+      if (record === undefined) bare.push(first[index]!.offset)
     }
-    await this.#produce(topic, source.partition.index, encodeBatch(letters))
-    if (bare.length > 0) this.#warnOfBare(source, bare, wouldReveal)
+    // Only a single letter can be too large. Its record may have come in a compressed batch.
+    let batch = encodeBatch(letters)
+    if (batch.length > maxBytes) batch = encodeBatch(letters, { codec: 'gzip', level: 1 })
+    if (batch.length > maxBytes) {
+      batch = encodeBatch([this.#letter(source, first[0]!)])
+      bare.push(first[0]!.offset)
+    }
+    await this.#produce(topic, source.partition.index, batch)
+    if (bare.length > 0 && source.settings.copiesRecords) this.#warnOfBare(source, bare, wouldReveal)
     return letters.length
   }
 
@@ -132,6 +136,7 @@ export class DeadLetters {
         deliveries >= settings.deliveryLimit
           ? 'The record reached the delivery limit.'
           : 'A consumer rejected the record.',
+      topicId: partition.topicId,
       isCopy: record !== undefined,
     }
     const headers = Object.entries(DEAD_LETTER_HEADERS).map(([name, key]) => ({

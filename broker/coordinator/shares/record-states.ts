@@ -23,6 +23,8 @@ export interface RecordState {
   dueMs: number
   /** The member that has acquired the record. */
   memberId: string
+  /** A member's connection has ended while it held the record, so the record may kill its worker. It is not stored. */
+  isSuspect?: true
 }
 
 /** Delivery counts go up to 25. */

@@ -144,7 +144,7 @@ export class SharePartition {
   ): number {
     const nowMs = this.#options.clock.monotonicMs()
     const end = this.#readableEnd()
-    let [offset, left, skipped] = [window.nextAvailable(), limits.maxBytes, 0]
+    let [offset, left, skipped] = [window.nextAvailable(0, acquisition.memberId), limits.maxBytes, 0]
     for (let reads = 0; offset < end && acquisition.wanted > 0; reads++) {
       if (reads === MAX_READS_AT_ONCE) {
         this.#wakeAfter(this.#options.clock.sleep(1, this.#closing.signal))
@@ -170,7 +170,7 @@ export class SharePartition {
         }
         if (acquisition.wanted <= 0 || left <= 0) return skipped
       }
-      offset = window.nextAvailable(Math.max(offset, window.startOffset))
+      offset = window.nextAvailable(Math.max(offset, window.startOffset), acquisition.memberId)
     }
     return skipped
   }
@@ -232,8 +232,9 @@ export class SharePartition {
     }
   }
 
-  releaseAll(memberId: string): void {
-    if (this.#window?.releaseAll(memberId)) this.#changed(this.#window)
+  releaseAll(memberId: string, isLost: boolean): void {
+    const lostMs = isLost ? this.#options.clock.monotonicMs() : undefined
+    if (this.#window?.releaseAll(memberId, lostMs)) this.#changed(this.#window)
   }
 
   /** Finds out whether the offset was reset, or the group deleted. This object is then closed. */

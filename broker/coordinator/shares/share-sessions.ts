@@ -30,12 +30,12 @@ const sessionKey = (groupId: string, memberId: string): string => `${memberId.le
 
 export class ShareSessions {
   readonly #maxSessions: number
-  readonly #onEnd: (session: ShareSession) => void
+  readonly #onEnd: (session: ShareSession, isLost: boolean) => void
   readonly #sessions = new Map<string, { session: ShareSession; siblings: Set<ShareSession> }>()
   readonly #byConnection = new WeakMap<AbortSignal, Set<ShareSession>>()
   #partitions = 0
 
-  constructor(maxSessions: number, onEnd: (session: ShareSession) => void) {
+  constructor(maxSessions: number, onEnd: (session: ShareSession, isLost: boolean) => void) {
     this.#maxSessions = maxSessions
     this.#onEnd = onEnd
   }
@@ -64,7 +64,7 @@ export class ShareSessions {
     if (present !== undefined) return present
     const sessions = new Set<ShareSession>()
     this.#byConnection.set(connection, sessions)
-    connection.addEventListener('abort', () => sessions.forEach((session) => this.end(session)), {
+    connection.addEventListener('abort', () => sessions.forEach((session) => this.end(session, true)), {
       once: true,
     })
     return sessions
@@ -108,10 +108,11 @@ export class ShareSessions {
     if (session.partitions.delete(partitionKey(topicId, partition))) this.#partitions -= 1
   }
 
-  end(session: ShareSession): void {
+  /** `isLost`: the member has not closed it. */
+  end(session: ShareSession, isLost = false): void {
     if (!this.isOpen(session)) return
     this.#remove(sessionKey(session.groupId, session.memberId))
-    this.#onEnd(session)
+    this.#onEnd(session, isLost)
   }
 
   #remove(key: string): void {

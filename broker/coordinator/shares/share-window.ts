@@ -52,6 +52,8 @@ export class ShareWindow {
   readonly #records: RecordState[]
   /** The number of records in each state. */
   readonly #counts = [0, 0, 0, 0, 0]
+  /** For each member, the suspect that it has got last for its last delivery. */
+  readonly #lastTries = new Map<string, RecordState>()
   /** No lock and no back-off ends earlier. */
   dueMs = Infinity
   readonly totals: Pick<ShareProgress, 'deadLetters' | 'discarded' | 'expired'>
@@ -85,13 +87,24 @@ export class ShareWindow {
     return encodeStates(this.#records, nowMs)
   }
 
-  /** The first offset from `from` on that can be acquired if the log has it. Infinity if there is none. */
-  nextAvailable(from = 0): number {
+  /** The first offset from `from` on that can be acquired if the log has it, by this member or by any. Infinity if there is none. */
+  nextAvailable(from = 0, memberId?: string): number {
     const records = this.#records
     if (this.count(STATE.available) > 0)
       for (let index = Math.max(0, from - this.#start); index < records.length; index++)
-        if (records[index]!.state === STATE.available) return this.#start + index
+        if (this.#isAvailable(records[index]!, memberId)) return this.#start + index
     return records.length < this.#settings().maxLocks && this.endOffset >= from ? this.endOffset : Infinity
+  }
+
+  /**
+   * A worker may run many fetches' records at once. So it gets the last deliveries of suspects one after another, or the
+   * record that kills it would take the others along.
+   */
+  #isAvailable(record: RecordState, memberId: string | undefined): boolean {
+    if (record.state !== STATE.available) return false
+    if (!record.isSuspect || memberId === undefined) return true
+    const { deliveryLimit } = this.#settings()
+    return record.deliveries < deliveryLimit - 1 || !isHeld(this.#lastTries.get(memberId), memberId)
   }
 
   /**
@@ -102,22 +115,23 @@ export class ShareWindow {
    */
   acquire(acquisition: Acquisition, from: number, to: number, nowMs: number): number {
     const { lockMs, deliveryLimit, maxLocks } = this.#settings()
-    const suspectFrom = Math.max(2, Math.ceil(deliveryLimit / 2))
+    const portionsFrom = Math.max(2, Math.ceil(deliveryLimit / 2))
     const { memberId, ranges, taken: before } = acquisition
     let room = acquisition.isExact ? acquisition.wanted : Infinity
     let isPortion = false
     for (let offset = Math.max(from, this.#start); offset < to && room > 0; offset++) {
       const record = this.#records[offset - this.#start] ?? this.#extend(offset, maxLocks)
       if (record === undefined) break
-      if (record.state !== STATE.available) continue
+      if (!this.#isAvailable(record, memberId)) continue
       const isLast = deliveryLimit > 2 && record.deliveries >= deliveryLimit - 1
-      if (isLast || (!isPortion && record.deliveries >= suspectFrom)) {
+      if (isLast || (!isPortion && record.deliveries >= portionsFrom)) {
         isPortion = true
         if (acquisition.taken > 0) break
-        room = Math.min(room, isLast ? 1 : Math.max(1, (to - from) >> (record.deliveries - suspectFrom + 1)))
+        room = Math.min(room, isLast ? 1 : Math.max(1, (to - from) >> (record.deliveries - portionsFrom + 1)))
       }
       record.deliveries += 1
       record.memberId = memberId
+      if (record.isSuspect && record.deliveries >= deliveryLimit) this.#lastTries.set(memberId, record)
       this.#setUntil(record, STATE.acquired, nowMs + lockMs)
       const last = ranges.at(-1)
       if (last?.lastOffset === offset - 1 && last.deliveryCount === record.deliveries)
@@ -203,10 +217,14 @@ export class ShareWindow {
     }
   }
 
-  /** Frees the records of a member that has gone, without a back-off. Returns whether it had any. */
-  releaseAll(memberId: string): boolean {
+  /** Frees the records of a member that has left, or has lost its connection at `lostMs`. Returns whether it had any. */
+  releaseAll(memberId: string, lostMs?: number): boolean {
     const held = this.#records.filter((record) => isHeld(record, memberId))
-    for (const record of held) this.#retry(record)
+    this.#lastTries.delete(memberId)
+    for (const record of held) {
+      if (lostMs !== undefined) record.isSuspect = true
+      this.#retry(record, lostMs)
+    }
     this.#advance()
     return held.length > 0
   }

@@ -47,8 +47,8 @@ export class Shares {
     this.settingsOf = shareSettings(config, (groupId) => metadata.image.groupConfigs.get(groupId))
     this.sessions = new ShareSessions(
       config.get('group.share.max.share.sessions'),
-      ({ groupId, memberId }) => {
-        for (const share of this.#groups.get(groupId)?.values() ?? []) share.releaseAll(memberId)
+      ({ groupId, memberId }, isLost) => {
+        for (const share of this.#groups.get(groupId)?.values() ?? []) share.releaseAll(memberId, isLost)
       },
     )
   }

@@ -72,7 +72,11 @@ export async function resetOffsets(session: ShareSession): Promise<number | void
   const ranges = await rangesOf(cluster, partitions)
   const wanted =
     time === undefined
-      ? ranges.map(({ start, end }) => (given.has('to-earliest') ? start : end))
+      ? ranges.map(({ start, end }) =>
+          given.has('to-earliest')
+            ? start
+            : Math.max(start, Math.min(given.integer('to-offset') ?? end, end)),
+        )
       : await atTime(session, parseDateTime(time))(ranges)
   const offsets = ranges.map(({ topic, partition }, index) => ({
     groupId,

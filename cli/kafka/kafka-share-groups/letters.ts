@@ -64,6 +64,12 @@ export class LetterReader {
   ): Letter {
     if (source === undefined) return { place: letter, problem: 'its headers do not say where it comes from' }
     if (!this.#exists(source)) return { place: letter, problem: `${partitionName(source)} no longer exists` }
+    const topicId = headerOf(letter, 'topicId')
+    if (!isCopy(letter) && topicId !== undefined && topicId !== this.#cluster.topic(source.topic)!.topicId)
+      return {
+        place: letter,
+        problem: `it has no copy of its record, and ${source.topic} was created again since`,
+      }
     const record = isCopy(letter) ? letter : originals.get(placeOf(source))
     if (record === undefined)
       return {
@@ -72,7 +78,7 @@ export class LetterReader {
       }
     const headers = record.headers.filter(({ key }) => !key.startsWith(HEADER_PREFIX))
     const doubt =
-      record.timestamp > letter.timestamp + CLOCK_SKEW_MS
+      topicId === undefined && record.timestamp > letter.timestamp + CLOCK_SKEW_MS
         ? `${placeOf(source)} is newer than the letter. If that topic was created again, this is another record`
         : undefined
     return { place: letter, job: { ...record, ...source, headers }, doubt }

@@ -43,6 +43,7 @@ export const OPTIONS = {
   'to-earliest': CONSUMER['to-earliest'],
   'to-latest': CONSUMER['to-latest'],
   'to-datetime': CONSUMER['to-datetime'],
+  'to-offset': { ...CONSUMER['to-offset'], own: true },
   'dry-run': { help: 'For --reset-offsets and --redrive: only show what would change.' },
   execute: { help: 'For --reset-offsets and --redrive: make the change.' },
 
@@ -95,11 +96,11 @@ export function actionOf(
   }
   if (action === 'reset-offsets') {
     need(hasOneOf('topic', 'all-topics'), 'takes one of these options: [all-topics], [topic]')
-    need(hasOneOf(...SCENARIOS), `takes one of these options: [${SCENARIOS.join('], [')}]`)
-    for (const name of SCENARIOS) given.exclude(name, SCENARIOS)
+    need(hasOneOf(...SCENARIOS, 'to-offset'), `takes one of these options: [${SCENARIOS.join('], [')}]`)
+    for (const name of [...SCENARIOS, 'to-offset' as const]) given.exclude(name, SCENARIOS)
   }
   given.exclude('group', ['all-groups', 'list'])
   given.exclude('topic', ['list', 'describe'])
-  given.exclude('redrive', ['topic', ...SCENARIOS])
+  given.exclude('redrive', ['topic', 'to-offset', ...SCENARIOS])
   return action
 }

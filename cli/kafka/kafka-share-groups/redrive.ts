@@ -4,11 +4,8 @@
  */
 import { describeConfigs } from '../../../client/admin/configs.ts'
 import { partitionName } from '../../../client/admin/leaders.ts'
-import {
-  alterShareGroupOffsets,
-  listShareGroupOffsets,
-  REDRIVE_SUFFIX,
-} from '../../../client/admin/share-groups.ts'
+import { alterShareGroupOffsets, listShareGroupOffsets } from '../../../client/admin/share-groups.ts'
+import { REDRIVE_SUFFIX } from '../../../common/share-groups.ts'
 import type { TopicPartition } from '../../../client/cluster.ts'
 import { allChecked } from '../../../client/errors.ts'
 import { Producer } from '../../../client/producer/producer.ts'
@@ -39,7 +36,9 @@ export async function redrive(session: ShareSession): Promise<void> {
   try {
     for (const range of ranges) await run.through(range)
   } catch (error) {
-    session.complain(`${messageOf(error)} The remaining letters wait for the next run.`)
+    session.complain(
+      `${messageOf(error)}\nThe next run begins with the first letter that was not sent, and may repeat records behind it.`,
+    )
   }
 
   const topics = Array.from(run.counts, ([topic, records]) => ({ topic, records }))
@@ -86,6 +85,8 @@ class Redrive {
     if (given.has('execute'))
       this.#producer = new Producer(cluster, {
         allowAutoCreateTopics: false,
+        // A large record may have fitted only because it was compressed. Every client reads gzip.
+        compression: 'gzip',
         maxRequestBytes: MAX_RECORD_BYTES,
         bufferBytes: MAX_RECORD_BYTES,
         deliveryTimeoutMs: cluster.settings.callTimeoutMs + cluster.settings.requestTimeoutMs,
@@ -115,13 +116,18 @@ class Redrive {
         const failure = await this.#send(part)
         bookmark = failure?.place.offset ?? part.at(-1)!.place.offset + 1
         await this.#moveBookmark(range, bookmark)
-        if (failure !== undefined)
-          throw new ToolError(
-            `The dead letter at ${placeOf(failure.place)} was not sent back. ${messageOf(failure.error)}`,
-          )
+        if (failure !== undefined) throw this.#refusal(failure.place, failure.error)
       }
     }
     if (bookmark < range.end) await this.#moveBookmark(range, range.end)
+  }
+
+  #refusal(place: Letter['place'], error: unknown): ToolError {
+    const group = /^[\w.-]+$/.test(this.#bookmarkGroup) ? this.#bookmarkGroup : `GROUP${REDRIVE_SUFFIX}`
+    const skip = `--reset-offsets --group ${group} --topic ${place.topic}:${place.partition} --to-offset ${place.offset + 1} --execute`
+    return new ToolError(
+      `The dead letter at ${placeOf(place)} was not sent back: ${messageOf(error)}\nFix that, and run this again. Or, to skip this letter, run kafka-share-groups with: ${skip}`,
+    )
   }
 
   /** Resolves with the first letter that the brokers have not confirmed. */

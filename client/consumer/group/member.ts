@@ -113,7 +113,7 @@ export async function askCoordinator<T>(
 
 const ADVICE: Partial<Record<KafkaError['error'], string>> = {
   INCONSISTENT_GROUP_PROTOCOL:
-    ' The members of a group must have an assignor in common (partition.assignment.strategy).',
+    ' The members of a group must have an assignor in common (partition.assignment.strategy). If the id is that of a share group, use ShareConsumer or another groupId.',
   INVALID_SESSION_TIMEOUT:
     " Set session.timeout.ms between the broker's group.min.session.timeout.ms and group.max.session.timeout.ms.",
   GROUP_MAX_SIZE_REACHED: ' The group has as many members as the broker allows.',

@@ -25,6 +25,13 @@ export declare const DEAD_LETTER_HEADERS: {
     readonly group: '__dlq.errors.group';
     readonly deliveryCount: '__dlq.errors.delivery.count';
     readonly message: '__dlq.errors.message';
-    /** Our own: "true" if the letter has the key, the value and the headers of the record. */
+    /** Our own, like the next one. A topic that is created again has another id. */
+    readonly topicId: '__dlq.errors.topic.id';
+    /** "true" if the letter has the key, the value and the headers of the record. */
     readonly isCopy: '__dlq.errors.copy';
 };
+/**
+ * `kafka-share-groups --redrive` notes how far it has read the dead letters of group G in the start offsets of the share group `G.redrive`.
+ * That group never has members. A consumer group's offsets would expire.
+ */
+export declare const REDRIVE_SUFFIX = ".redrive";

@@ -1,4 +1,5 @@
 /** What only our share tools have. tests/cli/scripts/share-groups.ts has the rest. */
+import { randomBytes } from 'node:crypto'
 import {
   alterConfigs,
   deleteRecords,
@@ -151,7 +152,7 @@ describe('--redrive', () => {
   })
 
   test('stops at a record that the topic refuses, and goes on from there', async () => {
-    const large = 'x'.repeat(500)
+    const large = randomBytes(600).toString('hex')
     const limit = (value: string) =>
       alterConfigs(scene.cluster, [
         { type: 'topic', name: 'small', changes: [{ name: 'max.message.bytes', operation: 'set', value }] },
@@ -167,6 +168,29 @@ describe('--redrive', () => {
     await limit('5000')
     expect((await redrive('small')).code).toBe(0)
     expect(await recordsOf('small', 2)).toEqual([`${large} ${large}`, 'b b'])
+  })
+
+  test('takes no record of a topic that was created again for the original', async () => {
+    await queue('again', ['failed'], { copy: false })
+    await reject('again', 1)
+    await deleteTopics(scene.cluster, ['again'])
+    await scene.queue(['innocent'], {}, { name: 'again' })
+    expect(await redrive('again')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('again was created again'),
+    })
+    expect(await recordsOf('again', 1)).toEqual([])
+  })
+
+  test('sends a record that fits only when compressed, and says how to skip one that does not fit', async () => {
+    const values = [randomBytes(600).toString('hex'), 'x'.repeat(5000)]
+    await queue('packed', values)
+    await reject('packed', 2)
+    await run('kafka-configs --alter --topic packed --add-config max.message.bytes=500')
+    const [, skip] = /run kafka-share-groups with: (.*)/.exec((await redrive('packed')).stderr)!
+    expect((await run(`kafka-share-groups ${skip}`)).code).toBe(0)
+    expect((await redrive('packed')).code).toBe(0)
+    expect(await recordsOf('packed', 2)).toEqual([`${values[1]} ${values[1]}`])
   })
 
   test('sends nothing that it cannot note, and needs only the permissions that the manual names', async () => {

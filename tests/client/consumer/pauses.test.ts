@@ -50,6 +50,12 @@ test('with keepPauses, a pause of all partitions covers those that come later', 
   expect(consumer.paused()).toEqual([])
 })
 
+test("KafkaJS's forms of a pause are refused, because they would pause nothing", async () => {
+  const { topic, consumer } = await start({ keepPauses: true })
+  for (const form of [{ topic }, { topic, partitions: [0] }])
+    expect(() => consumer.pause([form as never])).toThrow('Write { topic, partition }')
+})
+
 test('resume accepts a partition that has gone to another member', async () => {
   const { topic, member, consumer } = await start()
   const both = consumer.assignment()

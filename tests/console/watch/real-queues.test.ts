@@ -248,7 +248,7 @@ test.each([
     await queue(name, 2, { 'errors.deadletterqueue.topic.name': `dlq.${name}` })
     work(name, reject)
     await until(name, { pendingDeadLetters: 2, deadLetterError: expect.stringContaining(cause) })
-    const [finding] = await expectFound(name, /cannot write 2 dead letters of/)
+    const [finding] = await expectFound(name, /cannot write 2 dead letters of \w+$/)
     expect(finding).toMatchObject({
       cause: expect.stringContaining(cause),
       names: { topics: [name, `dlq.${name}`] },

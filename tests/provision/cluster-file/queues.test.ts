@@ -26,14 +26,15 @@ test.each([
   expect(() => parse(lines)).toThrow(message)
 })
 
-test('a queue brings its topics and permissions, and its dead letters get its key', () => {
+test('a queue brings its topics and permissions, and its dead letters get its key and its size limit', () => {
   const { topics, users } = parse(`
 users: { mailer: { read: [orders] }, shop: {} }
-queues: { jobs: { settings: { encryption.key: pii }, workers: [mailer], producers: [shop] } }
+queues: { jobs: { settings: { encryption.key: pii, max.message.bytes: 5000000 }, workers: [mailer], producers: [shop] } }
 topics: { dlq.jobs: { settings: { retention.ms: 5 } } }`)
   expect(topics!['dlq.jobs']!.settings).toEqual({
     'errors.deadletterqueue.group.enable': true,
     'encryption.key': 'pii',
+    'max.message.bytes': 5_004_096,
     'retention.ms': 5,
   })
   expect(users).toEqual({

@@ -93,6 +93,11 @@ describe('a plaintext cluster', () => {
     ])
   })
 
+  test('gives a new queue one partition, which all its workers share', async () => {
+    await run('add-queue single')
+    expect((await client.metadata(['single'])).topics[0]!.partitions).toHaveLength(1)
+  })
+
   test('refuses the name of a consumer group, users, and a second entry, and changes nothing', async () => {
     allChecked(await alterGroupOffsets(client, 'billing', [{ topic: 'jobs', partition: 0, offset: 1 }]))
     const before = readFileSync(usersFile, 'utf8')
@@ -101,6 +106,7 @@ describe('a plaintext cluster', () => {
       ['mail --workers mailer', 1, 'secure'],
       ['jobs --partitions 9', 1, 'the queue jobs exists already'],
       ['a/b', 64, 'a/b'],
+      ['jobs.redrive', 64, 'is for the position'],
       ['mail --partitions 0', 64, 'above 0'],
     ] as const)
       expect(await attempt(`add-queue ${words}`)).toMatchObject({

@@ -45,11 +45,6 @@ export interface ShareGroupOffset {
     /** The offsets that retention or DeleteRecords removed before the group was done with them. */
     readonly expired: number;
 }
-/**
- * `kafka-share-groups --redrive` notes how far it has read the dead letters of group G in the start offsets of the share group `G.redrive`.
- * That group never has members. A consumer group's offsets would expire.
- */
-export declare const REDRIVE_SUFFIX = ".redrive";
 type DescribedGroup = DecodedResponse<typeof ShareGroupDescribe>['groups'][number];
 type DescribedOffsets = DecodedResponse<typeof DescribeShareGroupOffsets>['groups'][number];
 /** If there is no share group with this id, the call fails with GROUP_ID_NOT_FOUND. */

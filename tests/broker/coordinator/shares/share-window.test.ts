@@ -103,6 +103,22 @@ test('a back-off doubles up to its limit, and a new leader keeps it', () => {
   }
 })
 
+test('a record that kills its worker takes no other along, although the worker runs many at once', () => {
+  const window = windowOf()
+  const accepted = new Set<number>()
+  for (let life = 0; window.startOffset < 20; life++) {
+    const member = `life ${life}`
+    for (let held = [-1]; held.length > 0;) {
+      held = Array.from({ length: 20 }, () => take(window, member, 20, 0, 20)).flat()
+      if (held.includes(5)) break
+      for (const offset of held) answer(window, member, offset, ACKNOWLEDGE.accept, 0)
+      for (const offset of held) accepted.add(offset)
+    }
+    window.releaseAll(member, 0)
+  }
+  expect([accepted.size, window.totals.discarded]).toEqual([19, 1])
+})
+
 test('one unfinished record holds back those beyond the window', () => {
   const window = windowOf()
   for (const offset of take(window, 'a', 500, 0).slice(1)) answer(window, 'a', offset, ACKNOWLEDGE.accept, 0)

@@ -158,14 +158,16 @@ describe('a record comes again', () => {
     expect(await queue.take(1)).toMatchObject([{ deliveryCount: 2 }])
   })
 
-  test('at once when the connection of its member ends, whatever the back-off', async () => {
+  test('without waiting for its lock when the connection of its member ends, but after its back-off', async () => {
     const queue = await queueOf(['a'], {
-      'share.retry.backoff.ms': 60_000,
+      'share.retry.backoff.ms': 500,
       'share.record.lock.duration.ms': 60_000,
     })
     await startAt(queue, 0)
     ;(await openSession(queue, 'dies')).socket.close()
+    const diedMs = performance.now()
     expect(await queue.take(1)).toMatchObject([{ deliveryCount: 2 }])
+    expect(performance.now() - diedMs).toBeGreaterThan(490)
   })
 
   test('after its back-off, and holds back what is beyond the window until then', async () => {
@@ -256,13 +258,17 @@ describe('a rejected record', () => {
     expect(await client.readAll('dlq.loop', 0)).toEqual(['a'])
   })
 
-  test('gets a dead letter without a copy if it is too large', async () => {
+  test('gets a dead letter without a copy only if it is too large even when compressed', async () => {
     await createTopic('dlq.small', { ...LETTERS, 'max.message.bytes': '1000' })
-    const queue = await queueOf(['x'.repeat(2000), 'small'], withLetters('dlq.small'))
-    await queue.take(2, reject)
-    await queue.shows({ lag: 0, deadLetters: 2 })
-    expect((await client.readAll('dlq.small', 0)).map(({ length }) => length > 1000)).toEqual([false, false])
-    expect(logBytes(brokers.logDir(1), 'dlq.small', 0).includes('small')).toBe(true)
+    const values = ['small', randomBytes(2000).toString('base64'), 'x'.repeat(2000)]
+    const queue = await queueOf(values, withLetters('dlq.small'))
+    await queue.take(3, reject)
+    await queue.shows({ lag: 0, deadLetters: 3 })
+    expect((await client.readAll('dlq.small', 0)).map((value, at) => value === values[at])).toEqual([
+      true,
+      false,
+      true,
+    ])
   })
 
   test.each([
