@@ -155,6 +155,8 @@ function stillQueue(
   limits: GroupLimits,
 ): Cure & Pick<Problem, 'text' | 'cause'> {
   const [name, describe] = [`the share group ${shownName(group.id)}`, describing(group.id, limits)]
+  // Without offsets, a group that begins at the earliest record would do its finished jobs again.
+  const skip = `kafka-share-groups ${limits.toolOptions} --reset-offsets --group ${typedName(group.id, 'GROUP')} --topic ${topic} --to-latest --execute`
   const hasOthers = group.members.length > 0 && group.assignedTopics?.has(topic) === false
   if (hasOthers || isDeserted(group, limits))
     return {
@@ -162,7 +164,7 @@ function stillQueue(
       cause: hasOthers
         ? `none of its workers subscribes to ${topic}.`
         : 'its workers were never started, were stopped, have crashed, or cannot connect.',
-      ...cure`start its workers. If nobody needs these records, delete the group's offsets in the web UI. To see its backlog: [[${describe}]]`,
+      ...cure`start its workers. To see its backlog: [[${describe}]]. Only if nobody needs these records, ${hasOthers ? 'stop all its workers and ' : ''}skip them: [[${skip}]]`,
     }
   return {
     text: `${name} is stalled: ${waiting}, and it has finished none there for ${ageText(limits.nowMs - stillSinceMs!)}${usual}`,

@@ -14,7 +14,6 @@ export interface QueueStatus {
   readonly backlog: number | null
   /** The age of the oldest of them. */
   readonly ageSeconds: number | null
-  /** Since its offsets were last reset. */
   readonly deadLetters: number
 }
 

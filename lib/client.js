@@ -11887,7 +11887,7 @@ var DescribeShareGroupOffsets = defineApi({
           pendingDeadLetters: t.int32.default(0).tagged(1002),
           /** Why the last attempt to write them failed. Empty if it did not. */
           deadLetterError: t.string.default("").tagged(1003),
-          /** The next three count from the last reset of the offset. Records that became dead letters. */
+          /** The next three outlive a reset of the offset. Records that became dead letters. */
           deadLetters: t.int64.default(0).tagged(1004),
           /** Records that were rejected or reached the delivery limit in a group without a dead-letter topic. */
           discarded: t.int64.default(0).tagged(1005),

@@ -47,7 +47,7 @@ export interface ShareGroupOffset {
   readonly pendingDeadLetters: number
   /** Why the last attempt to write them failed. */
   readonly deadLetterError: string | null
-  /** The records that became dead letters. This and the next two count from the last reset of the offset. */
+  /** The records that became dead letters. This and the next two count until the group's offsets are deleted. */
   readonly deadLetters: number
   /** The records that were rejected or reached the delivery limit while the group had no dead-letter topic. */
   readonly discarded: number

@@ -19,8 +19,7 @@ export const PICTURE_METRICS = {
   kafka_sharegroup_lag_seconds:
     'Age of the oldest record in a topic that the share group has not finished yet, in seconds.',
   kafka_sharegroup_members: 'Number of members of the share group.',
-  kafka_sharegroup_dead_letters_total:
-    'Records of a topic that became dead letters, since the offsets of the share group were last reset.',
+  kafka_sharegroup_dead_letters_total: 'Records of a topic that became dead letters of the share group.',
   kafka_sharegroup_discarded_total:
     'Records of a topic that the share group gave up while it had no dead-letter topic.',
   kafka_sharegroup_expired_total:

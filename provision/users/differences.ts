@@ -81,7 +81,9 @@ export function queueDifferences(
     )
     const needsStart = start !== null && (hasNewPartitions || groups?.unstarted.includes(queue) === true)
     if (differing.length === 0 && !needsStart && !groups?.taken.includes(queue)) return ofTopics
-    const after = differing.map((pair) => pair.join('=')).join(', ') || 'a start offset in each partition'
+    const after =
+      differing.map((pair) => pair.join('=')).join(', ') ||
+      `partitions without a start offset begin at the ${start === 'earliest' ? 'earliest record, so workers get all their records, also finished ones' : 'end'}`
     const before = differing.map(([key]) => `${key}=${present?.get(key) ?? '(default)'}`).join(', ')
     const ofGroup: UsersDifference = {
       kind: 'queue',

@@ -100,6 +100,7 @@ export async function loginScene(maxLifetimeMs = Infinity): Promise<LoginScene> 
   const parts = {
     clock,
     logger,
+    metadata: { image: { brokers: new Map() } },
     quotas: { active: false },
     security: { sessions },
     traffic,

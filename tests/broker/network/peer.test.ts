@@ -26,10 +26,11 @@ const sessions = new Sessions({
 const parts = {
   clock: systemClock,
   logger: silentLogger,
+  metadata: { image: { brokers: new Map() } },
   quotas: { active: false },
   security: { sessions },
   traffic: new Traffic(() => new Map()),
-} as BrokerParts
+} as unknown as BrokerParts
 const dispatch = createDispatch(parts, new Metrics())
 
 interface Other {

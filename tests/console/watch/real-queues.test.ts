@@ -158,7 +158,7 @@ test('one job without workers is reported with its age, and no view takes the qu
     'mail',
     /^the share group mail has no workers: 1 record waits in mail-0, the oldest for 3 min$/,
   )
-  expect(await obey(finding)).toMatch(/mail +mail +0 +0 +(\d+ +)?1\b/)
+  expect((await runOurs(commandsIn(finding!)[0]!)).stdout).toMatch(/mail +mail +0 +0 +(\d+ +)?1\b/)
 
   await waitUntil(() => reported().findings.some(({ about }) => about === 'mail'), 'the report for status')
   expect(reported().queues).toEqual([
@@ -300,6 +300,14 @@ test('discarded records are counted once across a restart, and the advice keeps 
   await until('push', { discarded: 4, deadLetters: 1 })
   await skip(61 * MINUTE_MS)
   expect(await expectFound('push', /has discarded 4/)).toMatchObject([{ severity: 'notice' }])
+})
+
+test('the advice to skip the jobs of a queue without workers skips them, and repeats none', async () => {
+  await queue('unwanted', 3)
+  await expectFound('unwanted')
+  await skip(3 * MINUTE_MS)
+  await obey((await expectFound('unwanted', /has no workers: 3 records/))[0])
+  await until('unwanted', { startOffset: 3, lag: 0 })
 })
 
 test('a warning comes before retention deletes jobs, and the loss is counted once', async () => {

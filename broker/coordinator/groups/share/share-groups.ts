@@ -167,7 +167,7 @@ export class ShareGroups {
     if (present === undefined) this.#options.mustHaveRoom(groupId, user || undefined, false)
   }
 
-  /** Sets start offsets, and forgets all deliveries. Creates the group if it does not exist. Rejects with NON_EMPTY_GROUP. */
+  /** Sets start offsets, and forgets all deliveries but not the totals. Creates the group if it does not exist. Rejects with NON_EMPTY_GROUP. */
   async reset(
     groupId: string,
     offsets: readonly { topicId: string; partition: number; startOffset: number }[],
@@ -177,7 +177,9 @@ export class ShareGroups {
     if (offsets.some(({ topicId, partition }) => group.partition(topicId, partition) === undefined))
       this.#options.mustHaveRoom(groupId, user, false)
     const records = offsets.map(({ topicId, partition, startOffset }) => {
-      const value = { token: '', sequence: 0, leaderEpoch: 0, progress: { ...NO_PROGRESS, startOffset } }
+      const { deadLetters, discarded, expired } = group.partition(topicId, partition)?.progress ?? NO_PROGRESS
+      const progress = { ...NO_PROGRESS, startOffset, deadLetters, discarded, expired }
+      const value = { token: '', sequence: 0, leaderEpoch: 0, progress }
       return group.apply({ kind: 'partition', key: { group: groupId, topicId, partition }, value })
     })
     await this.#write(group, [group.record(), ...records])

@@ -228,6 +228,8 @@ describe('a rejected record', () => {
     const queue = await queueOf(['a'])
     expect(await queue.take(1, reject)).toHaveLength(1)
     await queue.shows({ lag: 0, discarded: 1, deadLetters: 0 })
+    await startAt(queue, 0)
+    await queue.shows({ lag: 1, discarded: 1 })
   })
 
   test('stays in the queue until its dead letter can be written, also through a restart', async () => {

@@ -37,7 +37,7 @@ export declare const DescribeShareGroupOffsets: import("../schema.js").Api<{
                 pendingDeadLetters: import("../schema.js").Field<number, number, true>;
                 /** Why the last attempt to write them failed. Empty if it did not. */
                 deadLetterError: import("../schema.js").Field<string, string, true>;
-                /** The next three count from the last reset of the offset. Records that became dead letters. */
+                /** The next three outlive a reset of the offset. Records that became dead letters. */
                 deadLetters: import("../schema.js").Field<number, number, true>;
                 /** Records that were rejected or reached the delivery limit in a group without a dead-letter topic. */
                 discarded: import("../schema.js").Field<number, number, true>;
