@@ -12359,19 +12359,21 @@ var Locks = class {
   get hasUnsent() {
     return this.#unsent.size > 0;
   }
-  add(grant, { firstOffset, lastOffset }, record, nowMs2, durationMs2) {
+  add(grant, { firstOffset, lastOffset }, record, { askedMs, nowMs: nowMs2, durationMs: durationMs2 }) {
     const lock = {
       grant,
       firstOffset,
       lastOffset,
       record,
       endsMs: nowMs2 + durationMs2,
-      renewAtMs: nowMs2 + durationMs2 * RENEW_AFTER2,
+      renewAtMs: askedMs + durationMs2 * RENEW_AFTER2,
+      isUnsure: record !== void 0 && nowMs2 - askedMs >= durationMs2,
       type: void 0,
       loss: void 0,
       onLoss: void 0
     };
     this.#held.add(lock);
+    if (lock.isUnsure) this.acknowledge(lock, ACKNOWLEDGE.renew);
     return lock;
   }
   /** A lost lock is never acknowledged, because the member may hold a later delivery of the same offset. */
@@ -12410,13 +12412,14 @@ var Locks = class {
   answered({ isRenewal, byPartition }, partition, error, nowMs2, durationMs2) {
     const locks = byPartition.get(partition).filter(({ loss }) => loss === void 0);
     const isRefused = error?.error === "INVALID_RECORD_STATE";
+    for (const lock of locks) lock.isUnsure &&= isRefused && !forbidsRenewals(error);
     if (error === void 0 && !isRenewal) this.#events.onSettled(partition, locks);
     else if (error === void 0)
       for (const lock of locks) {
         lock.endsMs = nowMs2 + durationMs2;
         lock.renewAtMs = nowMs2 + durationMs2 * RENEW_AFTER2;
       }
-    else if (isRefused && isRenewal && /renew/i.test(error.text)) this.#events.onRenewalRefused(error);
+    else if (isRefused && isRenewal && forbidsRenewals(error)) this.#events.onRenewalRefused(error);
     else if (isRefused && locks.some(({ grant }) => grant !== locks[0].grant))
       for (const lock of locks) {
         this.#suspects.add(lock.grant);
@@ -12450,6 +12453,9 @@ var Locks = class {
     for (const lock of lost) lock.onLoss?.(error);
   }
 };
+function forbidsRenewals({ text }) {
+  return /renew/i.test(text);
+}
 function batchesOf(locks = []) {
   const batches = [];
   for (const { firstOffset, lastOffset, type } of locks) {
@@ -12511,7 +12517,7 @@ var ShareSession = class {
   }
   /** Like `acknowledge` and `close`, it never rejects. */
   async fetch(sending, { maxRecords, maxWaitMs, acquireMode }) {
-    const asked = this.partitions;
+    const [asked, askedMs] = [this.partitions, performance.now()];
     const forgotten = this.#told.filter((partition) => !asked.includes(partition));
     this.#told = asked;
     let hasRecords = false;
@@ -12539,7 +12545,7 @@ var ShareSession = class {
       let hasFailed = false;
       for (const [partition, answer] of answers) {
         const error = errorOf(answer);
-        if (error === void 0) this.#receive(partition, answer, response.acquisitionLockTimeoutMs);
+        if (error === void 0) this.#receive(partition, answer, askedMs, response.acquisitionLockTimeoutMs);
         else this.#refused(partition, error, answer.currentLeader, response.nodeEndpoints);
         hasFailed ||= error !== void 0;
         hasRecords ||= answer.acquiredRecords.length > 0;
@@ -12596,7 +12602,7 @@ var ShareSession = class {
       if (error?.retriable) this.#events.onMoved();
     }
   }
-  #receive(partition, { records: bytes, acquiredRecords }, lockMs) {
+  #receive(partition, { records: bytes, acquiredRecords }, askedMs, durationMs2) {
     if (acquiredRecords.length === 0) return;
     const { locks } = this;
     const { records, gaps, unreadable, failure } = readAcquired(
@@ -12605,16 +12611,18 @@ var ShareSession = class {
       acquiredRecords,
       this.#background.settings
     );
-    const [grant, nowMs2] = [{ holder: locks, partition }, performance.now()];
+    const [grant, times] = [
+      { holder: locks, partition },
+      { askedMs, nowMs: performance.now(), durationMs: durationMs2 }
+    ];
     locks.replace(partition, acquiredRecords);
     for (const record of records) {
       const range = { firstOffset: record.offset, lastOffset: record.offset };
-      this.#events.onRecord(locks.add(grant, range, record, nowMs2, lockMs));
+      this.#events.onRecord(locks.add(grant, range, record, times));
     }
-    for (const gap of gaps)
-      locks.acknowledge(locks.add(grant, gap, void 0, nowMs2, lockMs), ACKNOWLEDGE.gap);
+    for (const gap of gaps) locks.acknowledge(locks.add(grant, gap, void 0, times), ACKNOWLEDGE.gap);
     for (const range of unreadable) {
-      locks.acknowledge(locks.add(grant, range, void 0, nowMs2, lockMs), ACKNOWLEDGE.release);
+      locks.acknowledge(locks.add(grant, range, void 0, times), ACKNOWLEDGE.release);
       this.#background.warn(
         `The batch with offsets ${range.firstOffset} to ${range.lastOffset} of ${partitionName(partition)} cannot be read: ${range.why}. These records are released, and count as failed deliveries.`
       );
@@ -12680,9 +12688,9 @@ var ShareFetcher = class {
   #onAcknowledged;
   #watch;
   #bell = new Bell();
-  /** By address. */
+  /** The key is the broker's address. */
   #sessions = /* @__PURE__ */ new Map();
-  /** By topic id and number. It has the assigned partitions, and others while a lock may refer to them. */
+  /** The key is the topic id and the partition. It has the assigned partitions, and others while a lock may refer to them. */
   #partitions = /* @__PURE__ */ new Map();
   #hints = /* @__PURE__ */ new WeakMap();
   #waits = /* @__PURE__ */ new Set();
@@ -12714,7 +12722,8 @@ var ShareFetcher = class {
     if (this.#waiting.length === 0) return [];
     const nowMs2 = performance.now();
     this.#waiting = this.#waiting.filter(({ loss, endsMs }) => loss === void 0 && endsMs > nowMs2);
-    return this.#waiting.splice(0, max);
+    const unsure = this.#waiting.findIndex(({ isUnsure }) => isUnsure);
+    return this.#waiting.splice(0, unsure < 0 ? max : Math.min(max, unsure));
   }
   acknowledge(lock, type) {
     lock.grant.holder.acknowledge(lock, ACKNOWLEDGE[type]);

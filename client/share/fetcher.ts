@@ -34,9 +34,9 @@ export class ShareFetcher {
   readonly #onAcknowledged: (outcome: Acknowledged) => void
   readonly #watch: TopicWatch
   readonly #bell = new Bell()
-  /** By address. */
+  /** The key is the broker's address. */
   readonly #sessions = new Map<string, ShareSession>()
-  /** By topic id and number. It has the assigned partitions, and others while a lock may refer to them. */
+  /** The key is the topic id and the partition. It has the assigned partitions, and others while a lock may refer to them. */
   readonly #partitions = new Map<string, SharePartition>()
   readonly #hints = new WeakMap<SharePartition, Address & { readonly leaderEpoch: number }>()
   readonly #waits = new Set<{ readonly isOver: () => boolean; readonly end: () => void }>()
@@ -72,7 +72,8 @@ export class ShareFetcher {
     if (this.#waiting.length === 0) return []
     const nowMs = performance.now()
     this.#waiting = this.#waiting.filter(({ loss, endsMs }) => loss === undefined && endsMs > nowMs)
-    return this.#waiting.splice(0, max)
+    const unsure = this.#waiting.findIndex(({ isUnsure }) => isUnsure)
+    return this.#waiting.splice(0, unsure < 0 ? max : Math.min(max, unsure))
   }
 
   acknowledge(lock: Lock, type: AcknowledgeType): void {

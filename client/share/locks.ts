@@ -25,6 +25,8 @@ export interface Lock extends OffsetRange {
   endsMs: number
   /** Infinity during a renewal, and after the group has refused one. */
   renewAtMs: number
+  /** The fetch took longer than a lock lasts, as when the process was frozen. The record waits for the answer to a renewal. */
+  isUnsure: boolean
   /** The latest acknowledgement. */
   type: Type | undefined
   loss: KafkaError | undefined
@@ -79,8 +81,7 @@ export class Locks {
     grant: Grant,
     { firstOffset, lastOffset }: OffsetRange,
     record: Record,
-    nowMs: number,
-    durationMs: number,
+    { askedMs, nowMs, durationMs }: { askedMs: number; nowMs: number; durationMs: number },
   ): Lock & { readonly record: Record } {
     const lock = {
       grant,
@@ -88,12 +89,14 @@ export class Locks {
       lastOffset,
       record,
       endsMs: nowMs + durationMs,
-      renewAtMs: nowMs + durationMs * RENEW_AFTER,
+      renewAtMs: askedMs + durationMs * RENEW_AFTER,
+      isUnsure: record !== undefined && nowMs - askedMs >= durationMs,
       type: undefined,
       loss: undefined,
       onLoss: undefined,
     }
     this.#held.add(lock)
+    if (lock.isUnsure) this.acknowledge(lock, ACKNOWLEDGE.renew)
     return lock
   }
 
@@ -142,14 +145,14 @@ export class Locks {
   ): void {
     const locks = byPartition.get(partition)!.filter(({ loss }) => loss === undefined)
     const isRefused = error?.error === 'INVALID_RECORD_STATE'
+    for (const lock of locks) lock.isUnsure &&= isRefused && !forbidsRenewals(error)
     if (error === undefined && !isRenewal) this.#events.onSettled(partition, locks)
     else if (error === undefined)
       for (const lock of locks) {
         lock.endsMs = nowMs + durationMs
         lock.renewAtMs = nowMs + durationMs * RENEW_AFTER
       }
-    // Only the message tells a group that forbids renewals from a lock that has ended.
-    else if (isRefused && isRenewal && /renew/i.test(error.text)) this.#events.onRenewalRefused(error)
+    else if (isRefused && isRenewal && forbidsRenewals(error)) this.#events.onRenewalRefused(error)
     else if (isRefused && locks.some(({ grant }) => grant !== locks[0]!.grant))
       for (const lock of locks) {
         this.#suspects.add(lock.grant)
@@ -188,6 +191,11 @@ export class Locks {
     }
     for (const lock of lost) lock.onLoss?.(error)
   }
+}
+
+/** Only the message tells a group that forbids renewals from a lock that has ended. */
+function forbidsRenewals({ text }: KafkaError): boolean {
+  return /renew/i.test(text)
 }
 
 /** Joins neighbours with the same type. The locks are sorted. */

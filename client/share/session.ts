@@ -96,7 +96,7 @@ export class ShareSession {
 
   /** Like `acknowledge` and `close`, it never rejects. */
   async fetch(sending: Sending, { maxRecords, maxWaitMs, acquireMode }: FetchWish): Promise<void> {
-    const asked = this.partitions
+    const [asked, askedMs] = [this.partitions, performance.now()]
     const forgotten = this.#told.filter((partition) => !asked.includes(partition))
     this.#told = asked
     let hasRecords = false
@@ -126,7 +126,7 @@ export class ShareSession {
       let hasFailed = false
       for (const [partition, answer] of answers) {
         const error = errorOf(answer)
-        if (error === undefined) this.#receive(partition, answer, response.acquisitionLockTimeoutMs)
+        if (error === undefined) this.#receive(partition, answer, askedMs, response.acquisitionLockTimeoutMs)
         else this.#refused(partition, error, answer.currentLeader, response.nodeEndpoints)
         hasFailed ||= error !== undefined
         hasRecords ||= answer.acquiredRecords.length > 0
@@ -197,7 +197,12 @@ export class ShareSession {
     }
   }
 
-  #receive(partition: SharePartition, { records: bytes, acquiredRecords }: Answer, lockMs: number): void {
+  #receive(
+    partition: SharePartition,
+    { records: bytes, acquiredRecords }: Answer,
+    askedMs: number,
+    durationMs: number,
+  ): void {
     if (acquiredRecords.length === 0) return
     const { locks } = this
     const { records, gaps, unreadable, failure } = readAcquired(
@@ -206,16 +211,18 @@ export class ShareSession {
       acquiredRecords,
       this.#background.settings,
     )
-    const [grant, nowMs] = [{ holder: locks, partition }, performance.now()]
+    const [grant, times] = [
+      { holder: locks, partition },
+      { askedMs, nowMs: performance.now(), durationMs },
+    ]
     locks.replace(partition, acquiredRecords)
     for (const record of records) {
       const range = { firstOffset: record.offset, lastOffset: record.offset }
-      this.#events.onRecord(locks.add(grant, range, record, nowMs, lockMs))
+      this.#events.onRecord(locks.add(grant, range, record, times))
     }
-    for (const gap of gaps)
-      locks.acknowledge(locks.add(grant, gap, undefined, nowMs, lockMs), ACKNOWLEDGE.gap)
+    for (const gap of gaps) locks.acknowledge(locks.add(grant, gap, undefined, times), ACKNOWLEDGE.gap)
     for (const range of unreadable) {
-      locks.acknowledge(locks.add(grant, range, undefined, nowMs, lockMs), ACKNOWLEDGE.release)
+      locks.acknowledge(locks.add(grant, range, undefined, times), ACKNOWLEDGE.release)
       this.#background.warn(
         `The batch with offsets ${range.firstOffset} to ${range.lastOffset} of ${partitionName(partition)} cannot be read: ${range.why}. These records are released, and count as failed deliveries.`,
       )

@@ -199,7 +199,7 @@ export class ShareWindow {
     this.#advance()
   }
 
-  /** As in Apache Kafka, offsets before the start offset are ignored. */
+  /** As in Apache Kafka, offsets before the start offset are ignored. But a renewal must tell its worker that the job is over. */
   #mustHold(memberId: string, acknowledgement: Acknowledgement, mayRenew: boolean): void {
     const { firstOffset, lastOffset, acknowledgeTypes } = acknowledgement
     if (!mayRenew && acknowledgeTypes.includes(ACKNOWLEDGE.renew))
@@ -208,7 +208,12 @@ export class ShareWindow {
       const error = this.#records.length === 0 ? 'INVALID_RECORD_STATE' : 'INVALID_REQUEST'
       throw new KafkaError(error, `offset ${lastOffset} has not been delivered by this leader`)
     }
-    for (let offset = Math.max(firstOffset, this.#start); offset <= lastOffset; offset++) {
+    const renews = acknowledgeTypes.includes(ACKNOWLEDGE.renew)
+    for (
+      let offset = renews ? firstOffset : Math.max(firstOffset, this.#start);
+      offset <= lastOffset;
+      offset++
+    ) {
       if (isHeld(this.#records[offset - this.#start], memberId)) continue
       throw new KafkaError(
         'INVALID_RECORD_STATE',

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -180,6 +181,28 @@ describe('work', () => {
       expect(scene.warnings.at(-1)).toContain(why)
     },
   )
+
+  test('a worker that was frozen does not start a job that another has finished meanwhile', async () => {
+    const queue = await scene.queue([], SHORT_LOCKS)
+    const seen: string[] = []
+    void scene
+      .consumer(queue, { fetchMaxWaitMs: 20_000 })
+      .work(queue, (record) => seen.push(delivery(record)))
+    await scene.drained(queue)
+    // These calls freeze this process.
+    const { host, port } = scene.cluster.brokers[0]!
+    const run = (tool: string, ...more: string[]): string =>
+      String(
+        execFileSync(`bin/${tool}.sh`, ['--bootstrap-server', `${host}:${port}`, '--topic', queue, ...more], {
+          input: 'a\n',
+          stdio: 'pipe',
+        }),
+      )
+    run('kafka-console-producer')
+    expect(run('kafka-console-share-consumer', '--group', queue, '--max-messages', '1')).toBe('a\n')
+    await waitUntil(() => seen.length + scene.warnings.length > 0, 'the worker has read its response')
+    expect([seen, scene.warnings]).toEqual([[], [expect.stringContaining('has lost offset 0')]])
+  })
 
   test('a stop finishes the records in hand, and takes no others', async () => {
     const queue = await scene.queue(['a', 'b'])

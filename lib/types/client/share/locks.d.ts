@@ -21,6 +21,8 @@ export interface Lock extends OffsetRange {
     endsMs: number;
     /** Infinity during a renewal, and after the group has refused one. */
     renewAtMs: number;
+    /** The fetch took longer than a lock lasts, as when the process was frozen. The record waits for the answer to a renewal. */
+    isUnsure: boolean;
     /** The latest acknowledgement. */
     type: Type | undefined;
     loss: KafkaError | undefined;
@@ -45,7 +47,11 @@ export declare class Locks {
     constructor(events: LockEvents);
     get isEmpty(): boolean;
     get hasUnsent(): boolean;
-    add<Record extends ShareRecord | undefined>(grant: Grant, { firstOffset, lastOffset }: OffsetRange, record: Record, nowMs: number, durationMs: number): Lock & {
+    add<Record extends ShareRecord | undefined>(grant: Grant, { firstOffset, lastOffset }: OffsetRange, record: Record, { askedMs, nowMs, durationMs }: {
+        askedMs: number;
+        nowMs: number;
+        durationMs: number;
+    }): Lock & {
         readonly record: Record;
     };
     /** A lost lock is never acknowledged, because the member may hold a later delivery of the same offset. */

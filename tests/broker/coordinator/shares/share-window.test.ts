@@ -119,6 +119,14 @@ test('a record that kills its worker takes no other along, although the worker r
   expect([accepted.size, window.totals.discarded]).toEqual([19, 1])
 })
 
+test('a renewal of a record that another member has finished is refused', () => {
+  const window = windowOf()
+  take(window, 'frozen', 2, 0)
+  for (const offset of take(window, 'other', 3, 30_000).slice(0, 2))
+    answer(window, 'other', offset, ACKNOWLEDGE.accept, 30_000)
+  expect(() => answer(window, 'frozen', 0, ACKNOWLEDGE.renew, 30_000)).toThrow('does not hold offset 0')
+})
+
 test('one unfinished record holds back those beyond the window', () => {
   const window = windowOf()
   for (const offset of take(window, 'a', 500, 0).slice(1)) answer(window, 'a', offset, ACKNOWLEDGE.accept, 0)
