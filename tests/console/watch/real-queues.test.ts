@@ -1,5 +1,5 @@
 /** Share groups on a real broker, beside a whole console whose time the test sets forward. It types the advice of each finding. */
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { jest } from '@jest/globals'
@@ -160,6 +160,7 @@ test('one job without workers is reported with its age, and no view takes the qu
   )
   expect((await runOurs(commandsIn(finding!)[0]!)).stdout).toMatch(/mail +mail +0 +0 +(\d+ +)?1\b/)
 
+  await waitUntil(() => existsSync(path.join(stateFolder, HEALTH_FILE)), 'the first report')
   await waitUntil(() => reported().findings.some(({ about }) => about === 'mail'), 'the report for status')
   expect(reported().queues).toEqual([
     { group: 'mail', workers: 0, backlog: 1, ageSeconds: expect.closeTo(185, -1.5), deadLetters: 0 },
