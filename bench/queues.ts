@@ -40,12 +40,12 @@ export const QUEUES: ClusterPart = {
       `${median(all).toFixed(digits)} (${Math.min(...all).toFixed(digits)} to ${Math.max(...all).toFixed(digits)}, ${all.length} runs)`
     const ratio = (title: string): number => median(values.ours[title]!) / median(values.kafka[title]!)
     const rows = titles.map((title) => [
-      title,
+      ...title.split(': '),
       ...[values.ours, values.kafka].map((of) => cell(of[title]!, title === GAP ? 2 : 0)),
       ratio(title).toFixed(2),
     ])
     return {
-      text: `${METHOD}\n\n${markdownTable([['case', 'ours: median', 'Apache Kafka: median', 'ratio'], ...rows])}`,
+      text: `${METHOD}\n\n${markdownTable([['case', 'measure', 'ours: median', 'Apache Kafka: median', 'ratio'], ...rows])}`,
       goals: titles.map((title) =>
         title === GAP
           ? goal(`${GAP}, worst`, Math.max(...values.ours[GAP]!), '<', 1)
