@@ -307,7 +307,8 @@ test('the advice to skip the jobs of a queue without workers skips them, and rep
   await queue('unwanted', 3)
   await expectFound('unwanted')
   await skip(3 * MINUTE_MS)
-  await obey((await expectFound('unwanted', /has no workers: 3 records/))[0])
+  const [finding] = await expectFound('unwanted', /has no workers: 3 records/)
+  expect(await obey(finding)).toMatch(/unwanted +unwanted +0 +3\b/)
   await until('unwanted', { startOffset: 3, lag: 0 })
 })
 
