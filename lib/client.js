@@ -7691,7 +7691,7 @@ var Batches = class {
   #readers;
   #limits;
   #maxBytes;
-  /** By the name of the partition. */
+  /** The key is the partition's name. */
   #waits = /* @__PURE__ */ new Map();
   constructor(readers, { maxBufferedBytes }, limits) {
     this.#readers = readers;
@@ -10656,7 +10656,7 @@ var HandlerLoop = class {
   /** Resolves when all calls have ended too. */
   ended;
   #parts;
-  /** By the name of the partition, the oldest first. */
+  /** The key is the partition's name. The oldest call comes first. */
   #running = /* @__PURE__ */ new Map();
   /** Has the id of the call. A record there would keep its whole response alive in each timer and socket. */
   #context = new import_node_async_hooks.AsyncLocalStorage();
@@ -12968,7 +12968,7 @@ var Workers = class {
   #fetcher;
   #handler;
   #maxWorkMs;
-  /** By number. The context has only that number, because each timer and socket of a handler keeps it alive. */
+  /** The key is the job's number. The async context holds only that number, because a handler's timers and sockets keep the context alive. */
   #jobs = /* @__PURE__ */ new Map();
   #context = new import_node_async_hooks2.AsyncLocalStorage();
   #count = 0;

@@ -10,7 +10,7 @@ export function shareGroupsIn({ listing }: Groups): string[] {
   return listing.flatMap(({ groupId, protocolType }) => (protocolType === 'share' ? groupId : [])).sort()
 }
 
-/** The source's share groups for the note. While a coordinator is silent, those that were noted stay. */
+/** Lists the source's share groups. While a coordinator does not answer, the list keeps the groups of the last note. */
 export function shareGroupsToNote(theirs: Groups, noted: readonly string[] = []): string[] {
   return [...new Set([...(theirs.unlisted ? noted : []), ...shareGroupsIn(theirs)])].slice(0, MAX_NOTED)
 }

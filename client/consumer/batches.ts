@@ -24,7 +24,7 @@ export class Batches {
   readonly #readers: Readers
   readonly #limits: BatchLimits
   readonly #maxBytes: number
-  /** By the name of the partition. */
+  /** The key is the partition's name. */
   readonly #waits = new Map<string, Wait>()
 
   constructor(readers: Readers, { maxBufferedBytes }: ConsumerSettings, limits: BatchLimits) {

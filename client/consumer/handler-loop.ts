@@ -39,7 +39,7 @@ export class HandlerLoop {
   /** Resolves when all calls have ended too. */
   readonly ended: Promise<void>
   readonly #parts: LoopParts
-  /** By the name of the partition, the oldest first. */
+  /** The key is the partition's name. The oldest call comes first. */
   readonly #running = new Map<string, Call>()
   /** Has the id of the call. A record there would keep its whole response alive in each timer and socket. */
   readonly #context = new AsyncLocalStorage<number>()

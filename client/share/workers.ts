@@ -40,7 +40,7 @@ export class Workers {
   readonly #fetcher: ShareFetcher
   readonly #handler: WorkHandler
   readonly #maxWorkMs: number
-  /** By number. The context has only that number, because each timer and socket of a handler keeps it alive. */
+  /** The key is the job's number. The async context holds only that number, because a handler's timers and sockets keep the context alive. */
   readonly #jobs = new Map<number, Job>()
   readonly #context = new AsyncLocalStorage<number>()
   #count = 0

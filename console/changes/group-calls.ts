@@ -1,4 +1,4 @@
-/** The same four calls for a consumer group and for a share group, whose offsets are its start offsets. */
+/** The admin calls with which the web UI changes a consumer group or a share group. A share group's offsets are its start offsets. */
 import * as admin from '../../client/admin/groups.ts'
 import * as shares from '../../client/admin/share-groups.ts'
 import type { Cluster, TopicPartition } from '../../client/cluster.ts'

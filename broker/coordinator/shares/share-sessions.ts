@@ -40,19 +40,15 @@ export class ShareSessions {
     this.#onEnd = onEnd
   }
 
-  get size(): number {
-    return this.#sessions.size
-  }
-
   /** Replaces the member's session, and leaves it its locks. Throws SHARE_SESSION_LIMIT_REACHED. */
   open(groupId: string, memberId: string, connection: AbortSignal): ShareSession {
     connection.throwIfAborted()
     const key = sessionKey(groupId, memberId)
     this.#remove(key)
-    if (this.size >= this.#maxSessions)
+    if (this.#sessions.size >= this.#maxSessions)
       throw new KafkaError(
         'SHARE_SESSION_LIMIT_REACHED',
-        `this broker has ${this.size} share sessions, the limit of group.share.max.share.sessions`,
+        `this broker has ${this.#sessions.size} share sessions, the limit of group.share.max.share.sessions`,
       )
     const session = { groupId, memberId, epoch: 1, fetches: 0, partitions: new Map() }
     this.#sessions.set(key, { session, siblings: this.#sessionsOn(connection).add(session) })

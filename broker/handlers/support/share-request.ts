@@ -52,10 +52,6 @@ export class ShareRequest {
     this.#context = context
   }
 
-  get acquisitionLockTimeoutMs(): number {
-    return this.#context.shares.settingsOf(this.groupId).lockMs
-  }
-
   /** The response has the partitions for which this was called. */
   outcomeOf(topicId: string, partition: number): ShareOutcome {
     const key = partitionKey(topicId, partition)
@@ -126,7 +122,7 @@ export class ShareRequest {
         })),
       }),
     )
-    const { acquisitionLockTimeoutMs } = this
+    const acquisitionLockTimeoutMs = context.shares.settingsOf(this.groupId).lockMs
     return {
       errorCode: 0,
       acquisitionLockTimeoutMs,
