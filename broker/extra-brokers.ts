@@ -41,13 +41,13 @@ export class ExtraStartError extends Error {
   }
 }
 
-interface Surroundings {
+interface Context {
   readonly clock: Clock
   readonly logger: Logger
 }
 
 /** Divides a node into its brokers. The extra brokers are not started yet. Throws ConfigError. */
-export function divideNode(config: Config, around: Surroundings): { first: Config; extras: ExtraBroker[] } {
+export function divideNode(config: Config, around: Context): { first: Config; extras: ExtraBroker[] } {
   const configured = brokerIdsOf(config.brokerId, processesOf(config, availableParallelism()))
   const beyond = extraBrokersWithPartitions(config.brokerId, config.logDirs).filter(
     (id) => !configured.includes(id),
@@ -69,7 +69,7 @@ export class ExtraBroker {
   readonly #stopping = new AbortController()
   #present: Run | undefined
 
-  constructor(settings: BrokerSettings, { clock, logger }: Surroundings) {
+  constructor(settings: BrokerSettings, { clock, logger }: Context) {
     this.#settings = settings
     this.#id = settings.values.get('node.id') as number
     this.#clock = clock

@@ -100,7 +100,7 @@ const MAX_UNUSED_BUFFER_BYTES = 64 * 1024 * 1024
 const SLOW_CHECKSUMS =
   'checksums are slow, because the processor has no CRC-32C instruction (SSE 4.2). Give the virtual machine the processor type "host"'
 
-export interface Surroundings {
+export interface ServerContext {
   readonly network: Network
   readonly files: Files
   readonly lock: (directory: string) => DirectoryLock
@@ -131,7 +131,7 @@ export interface BrokerServerOptions {
   /** The bucket of `bucket.url`, if that is set. */
   readonly bucket?: Pick<BackupOptions, 'store' | 'seal'> | undefined
   /** What a simulation uses instead of the machine. Default: the machine itself. */
-  readonly surroundings?: Surroundings
+  readonly surroundings?: ServerContext
 }
 
 export class BrokerServer {
@@ -243,8 +243,8 @@ export class BrokerServer {
       own: config.node.id,
       of: (id) => nodeOf(id, metadata.image.brokers),
     })
-    const { surroundings } = this.#options
-    const encryption = new Encryption({ ...surroundings, config, metadata, clock, logger: this.#logger })
+    const { surroundings: context } = this.#options
+    const encryption = new Encryption({ ...context, config, metadata, clock, logger: this.#logger })
     this.#closers.push('topic keys', () => encryption.close())
     const logs = await this.#openLogs(metadata, clusterId, clock, encryption)
     encryption.start(() => logs.logs())
@@ -411,7 +411,7 @@ export class BrokerServer {
     clock: BrokerClock,
     { sealingOf }: Encryption,
   ): Promise<LogManager> {
-    const { config, random, surroundings } = this.#options
+    const { config, random, surroundings: context } = this.#options
     this.#checkNotStopped()
     const logs = await LogManager.open({
       dirs: [...config.logDirs],
@@ -429,10 +429,10 @@ export class BrokerServer {
       replicasOf: ({ topic, partition }) => metadata.image.topics.get(topic)?.partitions[partition]?.replicas,
       topicIdIfInSync: (at) => topicIdIfInSync(metadata.image, config.brokerId, at),
       files: this.#stalls.files,
-      ...(surroundings && {
-        lock: surroundings.lock,
-        measure: surroundings.measure,
-        bootId: surroundings.bootId,
+      ...(context && {
+        lock: context.lock,
+        measure: context.measure,
+        bootId: context.bootId,
       }),
     })
     this.#limits.watch('segments', () => Array.from(logs.logs(), (log) => log.closedSegments))
@@ -463,7 +463,7 @@ export class BrokerServer {
     logs: LogManager,
     clock: BrokerClock,
   ): Omit<BrokerParts, 'encryption'> {
-    const { config, random, surroundings } = this.#options
+    const { config, random, surroundings: context } = this.#options
     const { brokerId } = config
     const logger = this.#logger
     const security = new Security({
@@ -471,7 +471,7 @@ export class BrokerServer {
       metadata,
       clock,
       logger,
-      files: surroundings?.files,
+      files: context?.files,
       onRefused: this.#refusals.add,
     })
     this.#security = security
@@ -501,7 +501,7 @@ export class BrokerServer {
     const newChannels = (): BrokerChannels =>
       new BrokerChannels({ metadata, connect: (broker) => this.#peer(broker) })
     const channels = newChannels()
-    const newUuid = surroundings?.newUuid ?? randomUUID
+    const newUuid = context?.newUuid ?? randomUUID
     const producerIds = new ProducerIds(metadata)
     const groups = new GroupCoordinator({
       config,
@@ -733,3 +733,6 @@ export class BrokerServer {
     if (this.#stopping !== undefined) throw new Error('stopped while it was starting')
   }
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type ServerContext as Surroundings }

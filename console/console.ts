@@ -17,8 +17,8 @@ import { metricsRoutes, type Offer, pageRoutes } from './http/routes.ts'
 import { serveMetrics, servePage } from './http/server.ts'
 import { hasRegistry } from './messages/registry.ts'
 import { startMessages } from './messages/start.ts'
-import type { Context, Neighbours, Part, PictureSource, Served, Watch } from './parts.ts'
-import { startPicture } from './picture/start.ts'
+import type { Context, Neighbours, Part, SnapshotSource, Served, Watch } from './parts.ts'
+import { startSnapshots } from './snapshot/start.ts'
 import { Problems } from './problems.ts'
 import type { ConsoleSecrets, ConsoleSettings } from './settings.ts'
 import { startViews } from './views/start.ts'
@@ -34,15 +34,15 @@ import { ClientWatch } from './watch/client-watch.ts'
 export interface RunningConsole extends Part {
   /** Undefined while a host's console waits for its port. */
   readonly url: string | undefined
-  readonly picture: PictureSource
+  readonly picture: SnapshotSource
   readonly handlers: readonly Handler[]
 }
 
-export interface Surroundings {
+export interface ConsoleOptions {
   readonly clock?: Clock
   readonly logger?: Logger
   /** Starts a further part with calls. */
-  readonly more?: (context: Context, picture: PictureSource) => Served | Promise<Served>
+  readonly more?: (context: Context, snapshot: SnapshotSource) => Served | Promise<Served>
 }
 
 const NO_NEIGHBOURS: Neighbours = { answering: () => [], share: () => () => new Map(), stop: async () => {} }
@@ -69,7 +69,7 @@ const NO_WATCH: Watch = {
 export async function startConsole(
   settings: ConsoleSettings,
   secrets: ConsoleSecrets,
-  { clock = systemClock, logger = silentLogger, more }: Surroundings = {},
+  { clock = systemClock, logger = silentLogger, more }: ConsoleOptions = {},
 ): Promise<RunningConsole> {
   if (isExposed(settings.web))
     throw new ConfigError(
@@ -95,7 +95,7 @@ export async function startConsole(
 async function startParts(
   context: Context,
   closers: Closers,
-  more: Surroundings['more'],
+  more: ConsoleOptions['more'],
 ): Promise<RunningConsole> {
   const { settings, logger } = context
   const failed: string[] = []
@@ -119,39 +119,39 @@ async function startParts(
   } catch (error) {
     logger.error({ error }, "the console's folder cannot be made; nothing will be kept across a restart")
   }
-  // The picture needs no file and no port. If it fails, the settings are wrong, and there is nothing to show.
-  const picture = kept('picture', startPicture(of('picture')))
+  // The snapshot needs no file and no port. If it fails, the settings are wrong, and there is nothing to show.
+  const snapshot = kept('picture', startSnapshots(of('picture')))
   const neighbours = (await tried('neighbours', startNeighbours)) ?? NO_NEIGHBOURS
   const memory = kept('memory', startMemory(of('watch')))
   const clients =
     settings.place === 'other'
       ? undefined
-      : new ClientWatch(of('watch'), picture, neighbours, () => watch.bucket?.() !== undefined)
+      : new ClientWatch(of('watch'), snapshot, neighbours, () => watch.bucket?.() !== undefined)
   const watch: Watch =
-    (await tried('watch', (own) => startWatch(own, picture, neighbours, thisHost, memory, clients))) ??
+    (await tried('watch', (own) => startWatch(own, snapshot, neighbours, thisHost, memory, clients))) ??
     NO_WATCH
   const problems = new Problems(watch)
   const served: Served[] = [
     await tried('views', (own) =>
       startViews(
         own,
-        picture,
+        snapshot,
         problems,
         () => watch.bucket?.(),
         () => clients?.samples() ?? [],
       ),
     ),
     await tried('messages', startMessages),
-    await tried('changes', (own) => startChanges(own, picture)),
+    await tried('changes', (own) => startChanges(own, snapshot)),
     await tried('alerts', (own) =>
       startAlerts(own, watch, neighbours, (findings) => problems.setFromAlerts(findings)),
     ),
-    more && (await tried('more', (own) => more(own, picture))),
+    more && (await tried('more', (own) => more(own, snapshot))),
   ].filter((part) => part !== undefined)
 
   const web = of('web')
   const audit = kept('audit', new AuditLog(context))
-  const sessions = kept('sessions', new Sessions(web, picture, neighbours))
+  const sessions = kept('sessions', new Sessions(web, snapshot, neighbours))
   const offer: Offer = {
     audit,
     sessions,
@@ -171,7 +171,7 @@ async function startParts(
     get url() {
       return page.url
     },
-    picture,
+    picture: snapshot,
     handlers: offer.handlers,
     stop: () => closers.closeAll(),
   }
@@ -186,3 +186,6 @@ function metricsOf(part: Pick<Served, 'metrics'>, logger: Logger): string {
     return ''
   }
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type ConsoleOptions as Surroundings }

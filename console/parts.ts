@@ -6,7 +6,7 @@ import type { BucketStatus } from '../diagnosis/bucket-problems.ts'
 import type { QueueStatus } from '../diagnosis/queue-problems.ts'
 import type { Finding } from '../diagnosis/finding.ts'
 import type { Handler } from './http/handler.ts'
-import type { Picture } from './picture/picture.ts'
+import type { ClusterSnapshot } from './snapshot/snapshot.ts'
 import type { ConsoleSecrets, ConsoleSettings } from './settings.ts'
 
 export interface Context {
@@ -28,9 +28,9 @@ export interface Changing<T> {
   subscribe(listener: (value: T) => void): () => void
 }
 
-/** picture/: `startPicture(context)`. It does not wait for a broker. */
-export interface PictureSource extends Part, Changing<Picture> {
-  /** Resolves once the picture shows a change that was just made, or after a few seconds. It never rejects. */
+/** snapshot/: `startSnapshots(context)`. It does not wait for a broker. */
+export interface SnapshotSource extends Part, Changing<ClusterSnapshot> {
+  /** Resolves once the snapshot shows a change that was just made, or after a few seconds. It never rejects. */
   refresh(): Promise<void>
 }
 
@@ -52,7 +52,7 @@ export interface Failure {
   readonly error: string
 }
 
-/** watch/: `startWatch(context, picture, neighbours)`. The findings of `diagnosis/`, the most severe first. */
+/** watch/: `startWatch(context, snapshot, neighbours)`. The findings of `diagnosis/`, the most severe first. */
 export interface Watch extends Part, Changing<readonly Finding[]> {
   /** False while the facts behind such a finding are missing, so that its absence says nothing. */
   canSee?(finding: Finding): boolean
@@ -71,7 +71,7 @@ export interface Watch extends Part, Changing<readonly Finding[]> {
 }
 
 /**
- * A part with calls for the page: `startViews(context, picture, problems)`, `startMessages(context)`, `startChanges(context, picture)`,
+ * A part with calls for the page: `startViews(context, snapshot, problems)`, `startMessages(context)`, `startChanges(context, snapshot)`,
  * `startAlerts(context, watch, neighbours, show)`.
  */
 export interface Served extends Part {
@@ -79,3 +79,6 @@ export interface Served extends Part {
   /** Its lines for `/metrics`, in Prometheus' text format. */
   metrics?(): string
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type SnapshotSource as PictureSource }

@@ -1,4 +1,4 @@
-/** What the container's plan may ask of its surroundings. Tests give it a machine in memory. */
+/** What the container's plan may ask of its environment. Tests give it a machine in memory. */
 import { execSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import os from 'node:os'

@@ -2,7 +2,7 @@
 import type { Problem } from './known-problems.ts'
 import { samplesOf } from './samples.ts'
 import { ageText, counted, gib, inLine, namesOf } from './words.ts'
-import { cure } from './steps.ts'
+import { fix } from './steps.ts'
 
 /** What the brokers of one node say. Consoles share it and `status --json` prints it, so only add fields. */
 export interface BucketSigns {
@@ -127,7 +127,7 @@ function failingProblems(nodes: readonly NodeSigns[]): Problem[] {
         oldest.reason.replace(LOGIN_ON_HOSTS, 'the file that bucket.loginFile names in cluster.yaml'),
       ),
       ...(oldest.reason.includes(LOGIN_ON_HOSTS) && {
-        ...cure`correct those credentials, then: [[npm run provision -- apply]]`,
+        ...fix`correct those credentials, then: [[npm run provision -- apply]]`,
       }),
       ...severityOf(nodes),
     },

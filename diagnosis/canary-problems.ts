@@ -3,7 +3,7 @@ import { nodeOfBroker } from '../common/broker-ids.ts'
 import type { NamedNode, Problem } from './known-problems.ts'
 import type { Place } from './places.ts'
 import { causeFrom, logsAt, sinceText } from './symptom-words.ts'
-import { cure, run, say } from './steps.ts'
+import { fix, run, say } from './steps.ts'
 import type { ErrorName } from '../common/protocol/errors.ts'
 
 const DEEDS = {
@@ -106,7 +106,7 @@ export function canaryProblems(
       const text = `${who} cannot ${DEEDS[step]} broker ${failure.broker} ${sinceText(failingSinceMs)}: ${said}${contrast}`
       const ofItsUser =
         (step === 'login' || error.endsWith('AUTHORIZATION_FAILED')) &&
-        cure`to give the console its password and permissions again: [[npm run provision -- apply]]. If that does not help, look for an ACL that denies, with kafka-acls --list`
+        fix`to give the console its password and permissions again: [[npm run provision -- apply]]. If that does not help, look for an ACL that denies, with kafka-acls --list`
       return [{ kind: 'canary-fails', ...common, text, ...cause, ...ofItsUser, ...ofNetwork(failure, place) }]
     }
     const step = isSlow ? slowStepOf(times) : undefined

@@ -1,6 +1,6 @@
 /** Finds certificates that have expired, or soon will. */
 import type { NamedNode, Problem } from './known-problems.ts'
-import { type Cure } from './steps.ts'
+import { type Fix } from './steps.ts'
 
 export interface CertificateDate {
   /** "the certificate of listener CLIENTS on node 2". */
@@ -9,7 +9,7 @@ export interface CertificateDate {
   readonly isAuthority?: boolean
   /** What renews it, if not the usual command. Certificates of a node that one command renews are one finding. */
   readonly command?: string
-  readonly steps?: Cure['steps']
+  readonly steps?: Fix['steps']
 }
 
 export const WARNED_DAYS = 30

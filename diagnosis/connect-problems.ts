@@ -2,7 +2,7 @@
 import { type Condition, type Warning, WARNING_KINDS } from '../common/runtime/connector-metrics.ts'
 import type { NamedNode, Problem } from './known-problems.ts'
 import { inLine, shellWord } from './words.ts'
-import { cure } from './steps.ts'
+import { fix } from './steps.ts'
 
 /** The state of a connector or a task, as Kafka's REST API and its status topic have it. */
 export interface ReportedState extends Condition {
@@ -121,7 +121,7 @@ function failureOf(connector: ConnectorStatus): Problem[] {
       kind: 'connector-failed',
       about: name,
       text: `the connector ${name} fails${part}: ${error}`,
-      ...cure`fix the cause (docs/runbooks/connectors.md); then, to try again at once: [[npm run provision -- connector restart ${shellWord(name)}]]`,
+      ...fix`fix the cause (docs/runbooks/connectors.md); then, to try again at once: [[npm run provision -- connector restart ${shellWord(name)}]]`,
     },
   ]
 }

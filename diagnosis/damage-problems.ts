@@ -2,7 +2,7 @@
 import { nodeOfBroker } from '../common/broker-ids.ts'
 import type { Symptoms, UnrepairedDamage } from '../common/runtime/symptoms.ts'
 import type { NamedNode, Problem } from './known-problems.ts'
-import { cure, say } from './steps.ts'
+import { fix, say } from './steps.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
 import { counted } from './words.ts'
 
@@ -92,6 +92,6 @@ function notRepaired(
         : 'if a broker with another replica is down, start it'
   return {
     ...problem,
-    ...cure`${first}. To let a group that waits there skip these records, stop its consumers, and run this with --execute in place of --dry-run: [[kafka-consumer-groups ${toolOptions(target)} --group GROUP --topic ${topic}:${partition} --reset-offsets --to-offset ${endOffset} --dry-run]]; ${RUNBOOK} has more`,
+    ...fix`${first}. To let a group that waits there skip these records, stop its consumers, and run this with --execute in place of --dry-run: [[kafka-consumer-groups ${toolOptions(target)} --group GROUP --topic ${topic}:${partition} --reset-offsets --to-offset ${endOffset} --dry-run]]; ${RUNBOOK} has more`,
   }
 }

@@ -9,7 +9,7 @@ import type { Forecast } from './disk-forecast.ts'
 import { MAKE_ROOM, type NamedNode, type Problem } from './known-problems.ts'
 import { sshTo, type Place } from './places.ts'
 import { counted, gib, inLine } from './words.ts'
-import { cure, run, say } from './steps.ts'
+import { fix, run, say } from './steps.ts'
 
 export interface LogDisk {
   /** Names the disk if the node has several. */
@@ -109,7 +109,7 @@ function shortProblem(node: NamedNode, disk: LogDisk, place: Place): Problem {
       ? run(`${sshTo(node)} 'sudo du -xh --max-depth=2 / /home/kafka/logs | sort -h | tail'`)
       : folder === undefined
         ? say(MAKE_ROOM)
-        : cure`to use the other disks: [[npm run provision -- rebalance]]. Or ${MAKE_ROOM}`),
+        : fix`to use the other disks: [[npm run provision -- rebalance]]. Or ${MAKE_ROOM}`),
     ...(leadsNone &&
       !isFull && {
         severity: 'warning',

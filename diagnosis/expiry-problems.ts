@@ -2,7 +2,7 @@
 import type { Symptoms } from '../common/runtime/symptoms.ts'
 import { spanText } from './group-problems.ts'
 import type { Problem } from './known-problems.ts'
-import { cure } from './steps.ts'
+import { fix } from './steps.ts'
 import { clientOf } from './symptom-words.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
 import { shellWord } from './words.ts'
@@ -25,7 +25,7 @@ export function expiryProblems(brokers: readonly Pick<Symptoms, 'expired'>[], ta
         names: { topics: [topic] },
         text: `retention has deleted records of ${topic} that were already expired when they were written`,
         cause: `${clientOf(client)} sent the timestamp ${timestamp} (${date}), and the topic keeps records for ${spanText(retentionMs)}.${hint}`,
-        ...cure`correct the producer's timestamps, raise retention.ms, or let the brokers set the timestamps: [[${change}]]. Then write the records again`,
+        ...fix`correct the producer's timestamps, raise retention.ms, or let the brokers set the timestamps: [[${change}]]. Then write the records again`,
       }
     })
 }

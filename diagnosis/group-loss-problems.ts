@@ -1,7 +1,7 @@
 /** Words for a group that misses records: before retention passes its commit, afterwards, and if it has committed beyond the log. */
 import { describing, MISSED_MS, shownName, spanText, type GroupLimits } from './group-problems.ts'
 import type { Problem } from './known-problems.ts'
-import { cure, say } from './steps.ts'
+import { fix, say } from './steps.ts'
 import { counted } from './words.ts'
 
 export interface Loss {
@@ -60,7 +60,7 @@ export function missedProblem(
       why: 'no worker gets these records, and they have no dead letters.',
     }),
     ...(limits.nowMs - atMs >= MISSED_MS && { severity: 'notice' }),
-    ...cure`[[${describing(id, limits)}]]; then start its consumers or make them faster, and get the missed records from their source or from a backup`,
+    ...fix`[[${describing(id, limits)}]]; then start its consumers or make them faster, and get the missed records from their source or from a backup`,
   }
 }
 
@@ -87,7 +87,7 @@ export function dangerProblem(
   return {
     kind: 'group-near-retention',
     ...subject(id, topic, `will soon miss records in ${topic}-${partition}: ${what}`),
-    ...cure`raise ${setting} of the topic to gain time; [[${describing(id, limits)}]]; then start its consumers, or make them faster`,
+    ...fix`raise ${setting} of the topic to gain time; [[${describing(id, limits)}]]; then start its consumers, or make them faster`,
   }
 }
 
@@ -107,7 +107,7 @@ export function beyondProblem(
       `has committed offset ${committed} in ${topic}-${partition}, which was ${beyond} beyond the end of the log${hint}`,
     ),
     ...(limits.isQueue && { why: 'its workers may get no record before that offset. Its lag shows as 0.' }),
-    ...cure`[[${describing(id, limits)}]]; then stop its consumers, and set its offsets to where it should resume`,
+    ...fix`[[${describing(id, limits)}]]; then stop its consumers, and set its offsets to where it should resume`,
   }
 }
 

@@ -1,6 +1,6 @@
 /** Finds consumer groups and share groups that stand still, or fall further and further behind. Lag alone is no problem. */
 import type { Problem } from './known-problems.ts'
-import { cure, type Cure } from './steps.ts'
+import { fix, type Fix } from './steps.ts'
 import { ageText, counted, inLine, shellWord } from './words.ts'
 
 export interface GroupFacts {
@@ -142,7 +142,7 @@ function stillProblems(group: GroupFacts, behind: GroupFacts['offsets'], limits:
     {
       ...common,
       ...causeOfStill(group, still),
-      ...cure`[[${describing(group.id, limits)}]]; then read the log of ${who}`,
+      ...fix`[[${describing(group.id, limits)}]]; then read the log of ${who}`,
     },
   ]
 }
@@ -153,7 +153,7 @@ function stillQueue(
   waiting: string,
   usual: string,
   limits: GroupLimits,
-): Cure & Pick<Problem, 'text' | 'cause'> {
+): Fix & Pick<Problem, 'text' | 'cause'> {
   const [name, describe] = [`the share group ${shownName(group.id)}`, describing(group.id, limits)]
   // Without offsets, a group that begins at the earliest record would do its finished jobs again.
   const skip = `kafka-share-groups ${limits.toolOptions} --reset-offsets --group ${typedName(group.id, 'GROUP')} --topic ${topic} --to-latest --execute`
@@ -164,13 +164,13 @@ function stillQueue(
       cause: hasOthers
         ? `none of its workers subscribes to ${topic}.`
         : 'its workers were never started, were stopped, have crashed, or cannot connect.',
-      ...cure`start its workers. To see its backlog: [[${describe}]]. Only if nobody needs these records, ${hasOthers ? 'stop all its workers and ' : ''}skip them: [[${skip}]]`,
+      ...fix`start its workers. To see its backlog: [[${describe}]]. Only if nobody needs these records, ${hasOthers ? 'stop all its workers and ' : ''}skip them: [[${skip}]]`,
     }
   return {
     text: `${name} is stalled: ${waiting}, and it has finished none there for ${ageText(limits.nowMs - stillSinceMs!)}${usual}`,
     cause:
       'its workers hang or keep restarting, their jobs take longer than usual, or failed records wait for their next delivery.',
-    ...cure`[[${describe} --members]]; then read the logs of these workers`,
+    ...fix`[[${describe} --members]]; then read the logs of these workers`,
   }
 }
 
@@ -222,8 +222,8 @@ function lateProblems(
       names: { groups: [group.id], topics: [last.topic] },
       text: `the group ${shownName(group.id)} is ${spanText(lagMs)} behind in ${last.topic}: ${waitingText(behind)} (${last.lag} in partition ${last.partition})${isGrowing ? ', and the lag grows' : ''}`,
       ...(limits.isQueue
-        ? cure`[[${describing(group.id, limits)}]]; then add workers, or make them faster`
-        : cure`[[${describing(group.id, limits)}]]; then add consumers, up to one for each partition, or make them faster. If one partition has most of the lag, check the producers' keys`),
+        ? fix`[[${describing(group.id, limits)}]]; then add workers, or make them faster`
+        : fix`[[${describing(group.id, limits)}]]; then add consumers, up to one for each partition, or make them faster. If one partition has most of the lag, check the producers' keys`),
       ...(still && {
         cause: still.cause ?? 'the group is stalled.',
         command: still.command!,
@@ -233,10 +233,10 @@ function lateProblems(
   ]
 }
 
-function withoutMembers({ id }: GroupFacts, limits: GroupLimits): Cure & { cause: string } {
+function withoutMembers({ id }: GroupFacts, limits: GroupLimits): Fix & { cause: string } {
   return {
     cause: WITHOUT_MEMBERS,
-    ...cure`start its consumers. If nobody needs the group any more, delete it and its offsets in the web UI. To see its offsets: [[${describing(id, limits)}]]`,
+    ...fix`start its consumers. If nobody needs the group any more, delete it and its offsets in the web UI. To see its offsets: [[${describing(id, limits)}]]`,
   }
 }
 
@@ -244,11 +244,11 @@ function withoutListener(
   { id }: GroupFacts,
   topic: string,
   { toolOptions }: GroupLimits,
-): Cure & { cause: string } {
+): Fix & { cause: string } {
   const deletion = `kafka-consumer-groups ${toolOptions} --delete-offsets --group ${typedName(id, 'GROUP')} --topic ${topic}`
   return {
     cause: `its members have other topics, but none has ${topic}. That consumer may have stopped, or may have been removed.`,
-    ...cure`read the application's log, and restart that consumer. Only if the group no longer needs ${topic}, delete its position there: [[${deletion}]]`,
+    ...fix`read the application's log, and restart that consumer. Only if the group no longer needs ${topic}, delete its position there: [[${deletion}]]`,
   }
 }
 

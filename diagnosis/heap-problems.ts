@@ -9,7 +9,7 @@ import {
 import type { Symptoms } from '../common/runtime/symptoms.ts'
 import type { NamedNode, Problem } from './known-problems.ts'
 import type { Place } from './places.ts'
-import { cure, type Cure, say } from './steps.ts'
+import { fix, type Fix, say } from './steps.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
 import { counted, inLine } from './words.ts'
 
@@ -90,7 +90,7 @@ function fullShare(share: Share, target: ToolTarget): Problem {
     ...(topic && { names: { topics: [topic] } }),
     ...(holder && kind === 'groups' && { names: { groups: [holder.example] } }),
     why: `at 100 %, ${refusesProducers ? 'this release of the broker refuses new producers' : atLimit}.`,
-    ...cureOf(share, target),
+    ...fixOf(share, target),
   }
 }
 
@@ -104,10 +104,10 @@ function whoFills({ topic, holder, evictsRecent }: Share): string {
   return `. ${entries} of them ${whose}, such as ${quoted(example)}`
 }
 
-function cureOf({ kind, ratio, heap, heapBytes = Infinity }: Share, target: ToolTarget): Cure {
+function fixOf({ kind, ratio, heap, heapBytes = Infinity }: Share, target: ToolTarget): Fix {
   const { advice } = STATE_KINDS[kind]
   const raisedBytes = Math.ceil(RAISE * Math.max(1, ratio) * heapBytes)
   if (raisedBytes > MOST_HEAPS * heap.limitBytes || heap.liveBytes >= WARNING_SHARE * heap.limitBytes)
     return say(`${advice}. To raise the limit, give the brokers more memory (docs/sizing.md)`)
-  return cure`${advice}. To raise the limit without a restart, as an administrator: [[kafka-configs ${toolOptions(target)} --alter --entity-type brokers --entity-default --add-config state.limits.heap.bytes=${raisedBytes}]]`
+  return fix`${advice}. To raise the limit without a restart, as an administrator: [[kafka-configs ${toolOptions(target)} --alter --entity-type brokers --entity-default --add-config state.limits.heap.bytes=${raisedBytes}]]`
 }

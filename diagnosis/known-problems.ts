@@ -4,7 +4,7 @@
  */
 import { BROKER_STEP } from '../common/broker-ids.ts'
 import type { Finding, Severity } from './finding.ts'
-import { cure, type Cure, run, say } from './steps.ts'
+import { fix, type Fix, run, say } from './steps.ts'
 
 /** What the commands need to know of a node. */
 export interface NamedNode {
@@ -31,20 +31,20 @@ interface Entry {
   readonly cause: string
   readonly why: string
   /** `on` is the beginning of a command line that runs the rest on the node: "ssh ubuntu@203.0.113.5 --". */
-  readonly cure: (on: string, node: NamedNode, problem?: string) => Cure
+  readonly cure: (on: string, node: NamedNode, problem?: string) => Fix
 }
 
 export interface KnownProblem extends Entry {
-  /** The cure as one line. */
+  /** The fix as one line. */
   readonly command: (...given: Parameters<Entry['cure']>) => string
 }
 
 export const PROVISION = 'npm run provision --'
 const APPLY = `${PROVISION} apply`
 /** Not apply, because that would install the release of this checkout, which may be the one that was rolled back. */
-const ROLLBACK = cure`to roll back to the previous release: [[${PROVISION} rollback]]; to upgrade to the release of this checkout: [[${PROVISION} upgrade]]`
+const ROLLBACK = fix`to roll back to the previous release: [[${PROVISION} rollback]]; to upgrade to the release of this checkout: [[${PROVISION} upgrade]]`
 const LOGS = `${PROVISION} logs --since 1h --no-follow`
-const CONNECT = cure`give the client the settings from: [[${PROVISION} connect USER]]`
+const CONNECT = fix`give the client the settings from: [[${PROVISION} connect USER]]`
 const DOCTOR = `${PROVISION} doctor`
 const QUORUM_RUNBOOK = 'docs/runbooks/quorum.md'
 const BUCKET_RUNBOOK = 'docs/runbooks/bucket.md'
@@ -81,7 +81,7 @@ const ENTRIES = {
       'the machine is off or lost, its network is cut, or its address has changed (then use set-address).',
     why: 'if it is down, its replicas and its vote in the quorum are missing. With two of three nodes away, nothing can be written with acks=all.',
     cure: (_on, { id }) =>
-      cure`switch it on; it rejoins the cluster by itself. If it is lost for good: [[${PROVISION} replace-node --node ${id}]] (docs/runbooks/lost-node.md)`,
+      fix`switch it on; it rejoins the cluster by itself. If it is lost for good: [[${PROVISION} replace-node --node ${id}]] (docs/runbooks/lost-node.md)`,
   },
   'ssh-fails': {
     severity: 'warning',
@@ -90,7 +90,7 @@ const ENTRIES = {
       'sshd is down, the machine or its network is overloaded, a firewall blocks SSH, or the machine does not accept our key.',
     why: 'this host cannot be checked or changed. If it is overloaded, its clients are affected too.',
     cure: (on) =>
-      cure`[[${on} true]]; if that fails, at the machine's console: [[sudo systemctl restart ssh]]`,
+      fix`[[${on} true]]; if that fails, at the machine's console: [[sudo systemctl restart ssh]]`,
   },
   'node-cut-off': {
     severity: 'critical',
@@ -117,7 +117,7 @@ const ENTRIES = {
     severity: 'critical',
     cause: 'a firewall or a network fault between the nodes. Secure brokers replicate through this port.',
     why: 'followers fall behind, and writes with acks=all are refused when too few are in sync.',
-    cure: () => cure`open TCP port 9091 between the nodes, and to nobody else. On AWS: [[npm run deploy]]`,
+    cure: () => fix`open TCP port 9091 between the nodes, and to nobody else. On AWS: [[npm run deploy]]`,
   },
   'quorum-port-blocked': {
     severity: 'warning',
@@ -125,14 +125,14 @@ const ENTRIES = {
       'a firewall or a network fault between the nodes, on the way out of one node or on the way into the other.',
     why: 'a member may lose its leader. The quorum stops without a majority of its members.',
     cure: () =>
-      cure`open TCP ports 2379 and 2380 between the nodes in both directions, and to nobody else. On AWS: [[npm run deploy]]`,
+      fix`open TCP ports 2379 and 2380 between the nodes in both directions, and to nobody else. On AWS: [[npm run deploy]]`,
   },
   'client-port-blocked': {
     severity: 'critical',
     cause:
       'a firewall or a network fault. The ports of other brokers can be reached. Each broker of a node has its own ports.',
     why: 'clients cannot read or write the partitions that this broker leads.',
-    cure: () => cure`open the port to all who reach the other brokers. On AWS: [[npm run deploy]]`,
+    cure: () => fix`open the port to all who reach the other brokers. On AWS: [[npm run deploy]]`,
   },
   'wrong-advertised-address': {
     severity: 'critical',
@@ -145,7 +145,7 @@ const ENTRIES = {
     cause: 'records or other files fill the disk.',
     why: 'records are refused, and the broker cannot save its own files either.',
     cure: (on) =>
-      cure`[[${on} df -h]]; enlarge the volume or free some space, but remove no files of partitions; then: [[${on} 'sudo systemctl reset-failed quorum broker; sudo systemctl start quorum broker']]`,
+      fix`[[${on} df -h]]; enlarge the volume or free some space, but remove no files of partitions; then: [[${on} 'sudo systemctl reset-failed quorum broker; sudo systemctl start quorum broker']]`,
   },
   'disk-below-reserve': {
     severity: 'critical',
@@ -184,13 +184,13 @@ const ENTRIES = {
     cause: 'a file of the logs was deleted or belongs to another user, or the disk fails.',
     why: 'the log directory is offline, and its partitions have one replica fewer.',
     cure: (_on, { id }) =>
-      cure`the broker's log names the file and the error: [[${LOGS} --node ${id}]]; remove the cause, then: [[${PROVISION} restart --node ${id}]]`,
+      fix`the broker's log names the file and the error: [[${LOGS} --node ${id}]]; remove the cause, then: [[${PROVISION} restart --node ${id}]]`,
   },
   'disk-stalled': {
     severity: 'warning',
     cause: 'it took no writes for seconds. The volume has a fault or is overloaded, or a snapshot froze it.',
     why: 'clients wait for seconds until other brokers take over. The broker comes back by itself when the disk works.',
-    cure: (on) => cure`[[${on} sudo journalctl --dmesg --lines=50]]; docs/runbooks/disks.md has more`,
+    cure: (on) => fix`[[${on} sudo journalctl --dmesg --lines=50]]; docs/runbooks/disks.md has more`,
   },
   'records-damaged': {
     severity: 'critical',
@@ -218,7 +218,7 @@ const ENTRIES = {
     cause: 'the disk or the memory damaged records after they were written.',
     why: 'the broker repairs damaged records from another replica. If the damage continues, no good copy may be left.',
     cure: (on) =>
-      cure`[[${on} 'sudo grep damaged /home/kafka/kafka/kafka.log | tail -n 5; sudo dmesg --level=err,warn | tail']]; replace the disk if that shows errors or further damage. While this alert is open, further damage sends no message`,
+      fix`[[${on} 'sudo grep damaged /home/kafka/kafka/kafka.log | tail -n 5; sudo dmesg --level=err,warn | tail']]; replace the disk if that shows errors or further damage. While this alert is open, further damage sends no message`,
   },
   'clock-apart': {
     severity: 'warning',
@@ -231,7 +231,7 @@ const ENTRIES = {
     cause: 'the machine was off or suspended, or somebody set its clock.',
     why: 'records that only look old because of the jump are kept for three days, or until other brokers confirm the time.',
     cure: (on) =>
-      cure`[[${on} timedatectl]]; if the clock is wrong, correct it; if it is right, there is nothing to do`,
+      fix`[[${on} timedatectl]]; if the clock is wrong, correct it; if it is right, there is nothing to do`,
   },
   'certificate-expires': {
     severity: 'warning',
@@ -256,7 +256,7 @@ const ENTRIES = {
     cause: 'the file is missing, damaged or not readable by the user kafka, or its password is wrong.',
     why: 'a running broker keeps its old certificates, but no broker starts with this file.',
     cure: (_on, node) =>
-      cure`if the file is your own, correct it on the node. In any case: [[${repairCertificates(node)}]]`,
+      fix`if the file is your own, correct it on the node. In any case: [[${repairCertificates(node)}]]`,
   },
   'topic-key-missing': {
     severity: 'critical',
@@ -268,7 +268,7 @@ const ENTRIES = {
     severity: 'notice',
     cause: 'the certificate was issued for other names, or the address of the node has changed.',
     why: 'clients that check the address refuse to connect. Most clients do.',
-    cure: () => cure`if the certificate is your own, get one with that address. Otherwise: [[${APPLY}]]`,
+    cure: () => fix`if the certificate is your own, get one with that address. Otherwise: [[${APPLY}]]`,
   },
   'security-not-enforced': {
     severity: 'warning',
@@ -288,7 +288,7 @@ const ENTRIES = {
     cause: 'the identity provider is down, or the node cannot reach it or does not trust its certificate.',
     why: 'the broker refuses tokens that are signed with a key that it does not have.',
     cure: () =>
-      cure`check oauth and proxy in cluster.yaml. This tries the provider from each node, and prints why it fails: [[${APPLY}]]`,
+      fix`check oauth and proxy in cluster.yaml. This tries the provider from each node, and prints why it fails: [[${APPLY}]]`,
   },
   'quorum-full': {
     severity: 'critical',
@@ -301,13 +301,13 @@ const ENTRIES = {
     cause: 'the members have different data, or one of them has a file that cannot be read.',
     why: 'that member does not start, or the quorum refuses every change and no leader can be elected.',
     cure: () =>
-      cure`see ${QUORUM_RUNBOOK}, "A member has different data than the others"; to save the metadata as it is now: [[${PROVISION} backup]]`,
+      fix`see ${QUORUM_RUNBOOK}, "A member has different data than the others"; to save the metadata as it is now: [[${PROVISION} backup]]`,
   },
   'quorum-mixed': {
     severity: 'critical',
     cause: 'members of different clusters have each other’s addresses, or a data folder was swapped.',
     why: 'the member cannot join, and a broker that asks it gets the metadata of another cluster.',
-    cure: () => cure`[[${PROVISION} plan]]; see also docs/runbooks/meta-properties.md`,
+    cure: () => fix`[[${PROVISION} plan]]; see also docs/runbooks/meta-properties.md`,
   },
   'quorum-reset': {
     severity: 'critical',
@@ -377,27 +377,27 @@ const ENTRIES = {
     cause:
       'the service used more memory than its limit (memoryMiB in cluster.yaml), or than the machine has.',
     why: 'the kernel kills it. Each time it starts again, it must first recover its logs.',
-    cure: () => cure`raise memoryMiB in cluster.yaml, then: [[${APPLY}]]`,
+    cure: () => fix`raise memoryMiB in cluster.yaml, then: [[${APPLY}]]`,
   },
   'heap-exhausted': {
     severity: 'critical',
     cause: 'the broker’s heap (40 % of broker.memoryMiB) was full.',
     why: 'the broker exits. When it starts again, it must first recover its logs.',
-    cure: () => cure`raise broker.memoryMiB in cluster.yaml, then: [[${APPLY}]]`,
+    cure: () => fix`raise broker.memoryMiB in cluster.yaml, then: [[${APPLY}]]`,
   },
   'files-exhausted': {
     severity: 'critical',
     cause: 'the process has reached its limit of open files and connections (LimitNOFILE).',
     why: 'connections are refused and segments cannot be opened.',
     cure: (on) =>
-      cure`[[${on} 'cat /proc/$(systemctl show --property=MainPID --value broker)/limits']]; then stop any client that leaks connections: [[${on} 'ss -Htn state established']]`,
+      fix`[[${on} 'cat /proc/$(systemctl show --property=MainPID --value broker)/limits']]; then stop any client that leaks connections: [[${on} 'ss -Htn state established']]`,
   },
   'broker-hung': {
     severity: 'critical',
     cause:
       'its event loop did not respond for 30 s. The disk or the machine stalled, or the broker has a bug.',
     why: 'systemd killed it and starts it again. Meanwhile its replicas are missing.',
-    cure: (on) => cure`[[${on} sudo journalctl --dmesg --lines=50]]; docs/runbooks/units.md has more`,
+    cure: (on) => fix`[[${on} sudo journalctl --dmesg --lines=50]]; docs/runbooks/units.md has more`,
   },
   'wrong-meta-properties': {
     severity: 'critical',
@@ -411,7 +411,7 @@ const ENTRIES = {
     cause: 'the log directory is from Apache Kafka, whose topics and settings are in KRaft or ZooKeeper.',
     why: 'the broker does not start, because it could serve none of these records. It has not changed them.',
     cure: () =>
-      cure`keep the directory, and run Apache Kafka on it. Give the node an empty one, and copy the topics (docs/mirror.md): [[${PROVISION} mirror start --from old.properties]]`,
+      fix`keep the directory, and run Apache Kafka on it. Give the node an empty one, and copy the topics (docs/mirror.md): [[${PROVISION} mirror start --from old.properties]]`,
   },
   'port-taken': {
     severity: 'critical',
@@ -428,7 +428,7 @@ const ENTRIES = {
       ]
       const ports = named === undefined || usual.includes(Number(named)) ? usual : [named]
       const filter = ports.map((port) => `sport = :${port}`).join(' or ')
-      return cure`[[${on} 'sudo ss -ltnp "( ${filter} )"']]; stop the other program, then: [[${PROVISION} start --node ${id}]]`
+      return fix`[[${on} 'sudo ss -ltnp "( ${filter} )"']]; stop the other program, then: [[${PROVISION} start --node ${id}]]`
     },
   },
   'file-unreadable': {
@@ -458,13 +458,13 @@ const ENTRIES = {
     cause: 'most likely the network gave the machine a different address, or none yet.',
     why: 'the service cannot listen on its address. Meanwhile its replicas are missing.',
     cure: (on, { id }) =>
-      cure`[[${on} ip -brief address]]; give the machine its address from cluster.yaml again, or keep the new one: [[${PROVISION} set-address ${id} NEW_ADDRESS]] (docs/runbooks/address.md)`,
+      fix`[[${on} ip -brief address]]; give the machine its address from cluster.yaml again, or keep the new one: [[${PROVISION} set-address ${id} NEW_ADDRESS]] (docs/runbooks/address.md)`,
   },
   'wrong-setting': {
     severity: 'critical',
     cause: 'the broker cannot start with one of its settings.',
     why: 'its replicas are missing. Other brokers with this setting may fail at their next start.',
-    cure: () => cure`correct it in cluster.yaml (broker.settings), then: [[npm run provision]]`,
+    cure: () => fix`correct it in cluster.yaml (broker.settings), then: [[npm run provision]]`,
   },
   'settings-damaged': {
     severity: 'critical',
@@ -501,7 +501,7 @@ const ENTRIES = {
     cause: 'the data volume is not attached, was attached too late, or its file system could not be mounted.',
     why: 'the broker does not start without its records (docs/runbooks/units.md). Meanwhile its replicas are missing.',
     cure: (on) =>
-      cure`[[${on} 'sudo mount /home/kafka/logs && sudo systemctl start broker']]; if that fails: [[${DOCTOR}]]`,
+      fix`[[${on} 'sudo mount /home/kafka/logs && sudo systemctl start broker']]; if that fails: [[${DOCTOR}]]`,
   },
   'broker-down': {
     severity: 'critical',
@@ -523,7 +523,7 @@ const ENTRIES = {
       "it has ended, is starting, or cannot reach the quorum. The node's first broker starts it again when it ends.",
     why: 'it neither leads nor follows partitions.',
     cure: (_on, { id }) =>
-      cure`[[${LOGS} --node ${id}]]; if it does not come back: [[${PROVISION} restart --node ${id}]]`,
+      fix`[[${LOGS} --node ${id}]]; if it does not come back: [[${PROVISION} restart --node ${id}]]`,
   },
   'broker-silent': {
     severity: 'warning',
@@ -537,7 +537,7 @@ const ENTRIES = {
     severity: 'warning',
     cause: "its process exited, was killed or hung, and the node's first broker started it again.",
     why: 'each time, its partitions get other leaders, and it must recover its logs. One restart is harmless.',
-    cure: (_on, { id }) => cure`[[${LOGS} --node ${id}]]; docs/runbooks/units.md has more`,
+    cure: (_on, { id }) => fix`[[${LOGS} --node ${id}]]; docs/runbooks/units.md has more`,
   },
   'extra-broker-beyond': {
     severity: 'warning',
@@ -568,7 +568,7 @@ const ENTRIES = {
     severity: 'warning',
     cause: 'the message above is the last one of quorum-backup.service.',
     why: 'after a mistake or the loss of the quorum, restore has only older metadata from this node.',
-    cure: (on) => cure`remove the cause, then: [[${on} sudo systemctl start quorum-backup]]`,
+    cure: (on) => fix`remove the cause, then: [[${on} sudo systemctl start quorum-backup]]`,
   },
   'backup-old': {
     severity: 'warning',
@@ -619,7 +619,7 @@ const ENTRIES = {
       'a topic was deleted or a replica was moved while the broker was down, the metadata was restored from before the topic existed, or files were removed from the folder.',
     why: 'stray logs take disk space, and no client can read them. But one may hold the last copy of its records.',
     cure: (on) =>
-      cure`keep the *-stray folders until you have checked them as docs/runbooks/removed-files.md#stray-folders says. To list them: [[${on} "sudo find /home/kafka -name '*-stray'"]]`,
+      fix`keep the *-stray folders until you have checked them as docs/runbooks/removed-files.md#stray-folders says. To list them: [[${on} "sudo find /home/kafka -name '*-stray'"]]`,
   },
   'logrotate-missing': {
     severity: 'notice',
@@ -632,13 +632,13 @@ const ENTRIES = {
     cause: 'an update was installed after the last boot.',
     why: 'updates of the kernel and of system libraries take effect only after a reboot.',
     cure: () =>
-      cure`to reboot one node at a time (docs/runbooks/patches.md): [[${PROVISION} restart --reboot]]`,
+      fix`to reboot one node at a time (docs/runbooks/patches.md): [[${PROVISION} restart --reboot]]`,
   },
   'release-old': {
     severity: 'notice',
     cause: 'its version was published at least 180 days ago.',
     why: "a release has its own Node.js and etcd, which the host's package manager does not patch.",
-    cure: () => cure`get the newest brokerkit (docs/runbooks/patches.md), then: [[${PROVISION} upgrade]]`,
+    cure: () => fix`get the newest brokerkit (docs/runbooks/patches.md), then: [[${PROVISION} upgrade]]`,
   },
   'unit-restarted': {
     severity: 'notice',
@@ -672,14 +672,14 @@ const ENTRIES = {
     cause: BEHIND,
     why: 'writes with acks=all are refused.',
     cure: () =>
-      cure`wait until the replicas are in sync: [[${PROVISION} status]]; if they stay behind: [[${LOGS}]]`,
+      fix`wait until the replicas are in sync: [[${PROVISION} status]]; if they stay behind: [[${LOGS}]]`,
   },
   'partitions-under-replicated': {
     severity: 'warning',
     symptomOf: 'broker',
     cause: BEHIND,
     why: 'if one more broker fails, partitions may become unavailable.',
-    cure: () => cure`check again in a minute: [[${PROVISION} status]]; if nothing has changed: [[${LOGS}]]`,
+    cure: () => fix`check again in a minute: [[${PROVISION} status]]; if nothing has changed: [[${LOGS}]]`,
   },
   'replicas-on-one-node': {
     severity: 'warning',
@@ -717,7 +717,7 @@ const ENTRIES = {
     cause: 'clients keep adding transactional ids, producers, groups or partitions.',
     why: 'with a full heap the broker exits. It loads the same state at its next start, so it may exit again.',
     cure: () =>
-      cure`stop the client that adds them. For a larger heap, raise broker.memoryMiB in cluster.yaml, then: [[${APPLY}]]`,
+      fix`stop the client that adds them. For a larger heap, raise broker.memoryMiB in cluster.yaml, then: [[${APPLY}]]`,
   },
   'state-nearly-full': {
     severity: 'warning',
@@ -855,7 +855,7 @@ const ENTRIES = {
     cause: 'connect.service was stopped, has exited, or cannot reach the brokers.',
     why: 'the other workers must take its tasks, and need memory for them.',
     cure: (_on, { id }) =>
-      cure`[[${PROVISION} restart --unit connect --node ${id}]]; if that does not help: [[${LOGS} --unit connect --node ${id}]]`,
+      fix`[[${PROVISION} restart --unit connect --node ${id}]]; if that does not help: [[${LOGS} --unit connect --node ${id}]]`,
   },
   'service-down': {
     severity: 'warning',
@@ -934,14 +934,14 @@ const ENTRIES = {
     cause: 'console.service was stopped, has exited, or hangs.',
     why: 'clients do not need the console. This node serves no web UI, and no alert covers its services, certificates and backups.',
     cure: (_on, { id }) =>
-      cure`[[${PROVISION} start --node ${id}]]; if it ends again: [[${LOGS} --unit console --node ${id}]]`,
+      fix`[[${PROVISION} start --node ${id}]]; if it ends again: [[${LOGS} --unit console --node ${id}]]`,
   },
   'console-cut-off': {
     severity: 'notice',
     cause: 'a firewall or a network fault between the nodes, or an overloaded console.',
     why: 'the consoles cannot agree on which of them sends an alert, so it may come twice.',
     cure: () =>
-      cure`open TCP port 9405, or ui.neighbourPort of cluster.yaml, between the nodes, and to nobody else. On AWS: [[npm run deploy]]`,
+      fix`open TCP port 9405, or ui.neighbourPort of cluster.yaml, between the nodes, and to nobody else. On AWS: [[npm run deploy]]`,
   },
   'channel-broken': {
     severity: 'notice',
@@ -954,13 +954,13 @@ const ENTRIES = {
     cause: 'the nodes have public addresses, and clients need neither authentication nor TLS.',
     why: 'without a firewall, anybody can read, change and delete all records.',
     cure: () =>
-      cure`require both (docs/runbooks/secure.md); or open port 9092 in your firewall only to your own clients, then set accept: [public] in cluster.yaml; or give the nodes private addresses: [[${PROVISION} set-address NODE NEW_ADDRESS]]`,
+      fix`require both (docs/runbooks/secure.md); or open port 9092 in your firewall only to your own clients, then set accept: [public] in cluster.yaml; or give the nodes private addresses: [[${PROVISION} set-address NODE NEW_ADDRESS]]`,
   },
   'kafka-is-root': {
     severity: 'notice',
     cause: 'cluster.yaml has kafkaUser.sudo: true, or had it when the node was made.',
     why: 'anybody who can run a command as kafka can change anything on the machine. Broker and quorum do not need this.',
-    cure: () => cure`set kafkaUser: { sudo: false } in cluster.yaml, then: [[${APPLY}]]`,
+    cure: () => fix`set kafkaUser: { sudo: false } in cluster.yaml, then: [[${APPLY}]]`,
   },
   'client-tls-fails': {
     severity: 'notice',
@@ -985,13 +985,13 @@ const ENTRIES = {
     cause: 'rotate-certs --new-ca waits for the clients, or was interrupted.',
     why: 'the old CA still opens the quorum. A node that is added or replaced shows clients the new one.',
     cure: () =>
-      cure`once every client has its new settings from connect: [[${PROVISION} rotate-certs --clients-ready]]`,
+      fix`once every client has its new settings from connect: [[${PROVISION} rotate-certs --clients-ready]]`,
   },
   'run-unfinished': {
     severity: 'notice',
     cause: 'the run was interrupted, has failed, or is still running.',
     why: 'some nodes may have its changes, and others not.',
-    cure: () => cure`run the same command again in its checkout, or there: [[${APPLY}]]`,
+    cure: () => fix`run the same command again in its checkout, or there: [[${APPLY}]]`,
   },
   drift: {
     severity: 'notice',
@@ -1011,7 +1011,7 @@ export const KNOWN_PROBLEMS = Object.fromEntries(
 ) as Readonly<Record<ProblemKind, KnownProblem>>
 
 /** A known problem that a cluster has. */
-export interface Problem extends Partial<Cure> {
+export interface Problem extends Partial<Fix> {
   readonly kind: ProblemKind
   /** Undefined if the problem concerns the whole cluster. */
   readonly node?: NamedNode | undefined
@@ -1024,7 +1024,7 @@ export interface Problem extends Partial<Cure> {
   /** Marks a symptom whose kind is none, or whose own `cause` lists only what is possible. */
   readonly isSymptom?: boolean
   readonly causeKind?: string
-  /** This field, the next ones and the cure replace the usual texts of this kind of problem. */
+  /** This field, the next ones and the fix replace the usual texts of this kind of problem. */
   readonly severity?: Severity
   readonly cause?: string
   readonly why?: string

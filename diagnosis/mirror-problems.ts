@@ -3,7 +3,7 @@ import type { MirroredTopic, MirrorProblem, MirrorStatus } from '../common/mirro
 import { spanText } from './group-problems.ts'
 import type { Problem } from './known-problems.ts'
 import { MAX_NAMED_TOPICS } from './partition-problems.ts'
-import { cure, say } from './steps.ts'
+import { fix, say } from './steps.ts'
 import { counted, inLine } from './words.ts'
 
 const BEHIND_MS = 60_000
@@ -75,9 +75,9 @@ function behind(topics: readonly MirroredTopic[]): Problem[] {
               about: 'paused',
               severity: 'notice',
               cause: 'somebody has paused it.',
-              ...cure`to continue: [[npm run provision -- mirror resume]]`,
+              ...fix`to continue: [[npm run provision -- mirror resume]]`,
             }
-          : cure`[[npm run provision -- mirror status]]; if the lag grows, raise mirror.maxRate, or check the network to the source`),
+          : fix`[[npm run provision -- mirror status]]; if the lag grows, raise mirror.maxRate, or check the network to the source`),
       }
     },
   )

@@ -5,7 +5,7 @@
 import { KNOWN_PROBLEMS, type NamedNode, type Problem, type ProblemKind } from './known-problems.ts'
 import { adviceFor, sshTo, type Place } from './places.ts'
 import { inLine } from './words.ts'
-import { cure, type Cure } from './steps.ts'
+import { fix, type Fix } from './steps.ts'
 
 export interface NodeSigns {
   readonly node: NamedNode
@@ -69,8 +69,8 @@ export function isRefusal(silence: string): boolean {
 function reasonOf(
   { node, brokers, machine, service }: NodeSigns,
   place: Place,
-): Pick<Problem, 'text' | 'cause' | 'isSymptom' | keyof Cure> {
-  const like = (kind: ProblemKind): Pick<Problem, 'cause' | 'isSymptom' | keyof Cure> => {
+): Pick<Problem, 'text' | 'cause' | 'isSymptom' | keyof Fix> {
+  const like = (kind: ProblemKind): Pick<Problem, 'cause' | 'isSymptom' | keyof Fix> => {
     const { cause, command, steps } = adviceFor({ kind, node, text: '' }, place)
     return { cause, command, steps, isSymptom: KNOWN_PROBLEMS[kind].symptomOf !== undefined }
   }
@@ -103,11 +103,11 @@ function reasonOf(
     ? {
         text,
         cause: 'its process has ended, and systemd does not start it again.',
-        ...cure`[[npm run provision -- doctor]]; once the cause is removed: [[${start}]]`,
+        ...fix`[[npm run provision -- doctor]]; once the cause is removed: [[${start}]]`,
       }
     : {
         text,
         cause: 'its process has ended, but the machine runs. systemd starts it again.',
-        ...cure`[[${why}]]; if it does not come back: [[${start}]]`,
+        ...fix`[[${why}]]; if it does not come back: [[${start}]]`,
       }
 }

@@ -9,7 +9,7 @@ import {
   type ProblemKind,
 } from './known-problems.ts'
 import { shellWord, withOption } from './words.ts'
-import { cure, type Cure, run, say } from './steps.ts'
+import { fix, type Fix, run, say } from './steps.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
 
 export type Place =
@@ -17,7 +17,7 @@ export type Place =
   | { readonly kind: 'local'; readonly folder: string }
   | { readonly kind: 'other'; readonly bootstrap: string; readonly isSecure?: boolean }
 
-type Advice = Pick<Finding, 'severity' | 'cause' | 'why'> & Cure
+type Advice = Pick<Finding, 'severity' | 'cause' | 'why'> & Fix
 type Differences = Partial<Record<ProblemKind, Partial<Advice>>>
 
 export function adviceFor({ kind, node, text }: Problem, place: Place): Advice {
@@ -53,7 +53,7 @@ export function verbHere(folder: string, verb: string): string {
 function onThisMachine(folder: string, node: NamedNode | undefined): Differences {
   const log = `tail -n 50 ${shellWord(folder)}/broker${node?.id ?? '*'}/broker.log`
   const restart = `${PROVISION} stop && ${PROVISION} start`
-  const wait = cure`check again in a minute: [[${PROVISION} status]]; if nothing has changed: [[${log}]]`
+  const wait = fix`check again in a minute: [[${PROVISION} status]]; if nothing has changed: [[${log}]]`
   const freeSpace = say(`free some space on this machine, or ${LESS_DATA}`)
   const full = {
     cause: 'records or other files fill the disk, which all brokers share.',
@@ -65,7 +65,7 @@ function onThisMachine(folder: string, node: NamedNode | undefined): Differences
     'no-broker-answers': {
       cause: 'the brokers were stopped, or they hang.',
       why: 'clients cannot read or write.',
-      ...cure`[[${PROVISION} start]]; if they run already: [[${log}]]`,
+      ...fix`[[${PROVISION} start]]; if they run already: [[${log}]]`,
     },
     'node-gone': {
       cause: 'its process was stopped, was killed or has crashed.',
@@ -79,9 +79,9 @@ function onThisMachine(folder: string, node: NamedNode | undefined): Differences
       ...run(log),
     },
     'no-controller': { cause: 'the brokers cannot write to metadata.db, or they hang.', ...run(log) },
-    'partitions-offline': cure`[[${PROVISION} start]]; if all brokers run: [[${log}]]`,
+    'partitions-offline': fix`[[${PROVISION} start]]; if all brokers run: [[${log}]]`,
     'disk-damages': run(log),
-    'stray-logs': cure`keep the *-stray folders until you have checked them as docs/runbooks/removed-files.md#stray-folders says. To list them: [[find ${shellWord(folder)} -name '*-stray']]`,
+    'stray-logs': fix`keep the *-stray folders until you have checked them as docs/runbooks/removed-files.md#stray-folders says. To list them: [[find ${shellWord(folder)} -name '*-stray']]`,
     'partitions-under-min-isr': wait,
     'partitions-under-replicated': wait,
     'replicas-on-one-node': { severity: 'notice' },
@@ -93,7 +93,7 @@ function onThisMachine(folder: string, node: NamedNode | undefined): Differences
     'disk-below-reserve': full,
     'disk-fills': { why: 'when only the reserve is left, records are refused.', ...freeSpace },
     'disk-nearly-full': { severity: 'notice', why: 'a burst of records can fill it.', ...freeSpace },
-    'disk-failing': cure`[[${log}]]; once the cause is removed: [[${restart}]]`,
+    'disk-failing': fix`[[${log}]]; once the cause is removed: [[${restart}]]`,
     'quorum-corrupt': {
       cause: 'the file is damaged, or belongs to another user.',
       why: 'the brokers keep their metadata in it. Without it, none can start, and no leader can be elected.',
@@ -111,7 +111,7 @@ function withOtherKafka(target: ToolTarget, { id, address }: NamedNode): Differe
   const tool = (name: string, rest: string): string => `${name} ${toolOptions(target)} ${rest}`.trim()
   const log = `read server.log of broker ${id} on ${address}`
   const logDirs = tool('kafka-log-dirs', `--describe --broker-list ${id}`)
-  const freeSpace = cure`[[${logDirs}]]; then enlarge the volume, or ${LESS_DATA}`
+  const freeSpace = fix`[[${logDirs}]]; then enlarge the volume, or ${LESS_DATA}`
   const full = 'a broker takes a full log directory offline, and stops if it has no other.'
   const renew = `replace the certificate in the keystore of broker ${id} (ssl.keystore.location)`
   return {
@@ -124,7 +124,7 @@ function withOtherKafka(target: ToolTarget, { id, address }: NamedNode): Differe
       cause: 'its process has ended, its machine is off, or it cannot reach the controller.',
       ...say(`start broker ${id} on ${address}; if it runs, read its server.log`),
     },
-    'broker-silent': cure`check advertised.listeners of broker ${id}: [[${tool('kafka-broker-api-versions', '')}]]`,
+    'broker-silent': fix`check advertised.listeners of broker ${id}: [[${tool('kafka-broker-api-versions', '')}]]`,
     'no-controller': {
       cause: 'the controllers or ZooKeeper are down, or the brokers cannot reach them.',
       ...say('read controller.log on the controllers'),

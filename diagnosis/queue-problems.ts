@@ -3,7 +3,7 @@ import { DEAD_LETTER_PREFIX } from '../common/share-groups.ts'
 import { MISSED_MS, shownName, spanText, typedName, waitingText, type GroupLimits } from './group-problems.ts'
 import type { Loss } from './group-loss-problems.ts'
 import type { Problem } from './known-problems.ts'
-import { cure, type Cure } from './steps.ts'
+import { fix, type Fix } from './steps.ts'
 import { counted, inLine } from './words.ts'
 
 /** A share group in `status`. Null means: not known. */
@@ -51,7 +51,7 @@ export function blockedProblem(
       failedDeliveries === 0
         ? 'a worker still holds that record, or no worker fetches it.'
         : `that record has failed ${counted(failedDeliveries, 'time')}, and is delivered again until it reaches share.delivery.count.limit.`,
-    ...cure`to see the record: [[kafka-console-consumer ${toolOptions} --topic ${topic} --partition ${partition} --offset ${committed!} --max-messages 1]]; then make the workers finish it or reject it. docs/runbooks/queues.md says how to make room`,
+    ...fix`to see the record: [[kafka-console-consumer ${toolOptions} --topic ${topic} --partition ${partition} --offset ${committed!} --max-messages 1]]; then make the workers finish it or reject it. docs/runbooks/queues.md says how to make room`,
   }
 }
 
@@ -71,17 +71,17 @@ export function unwrittenProblem(
       `cannot write ${counted(letters, 'dead letter')} of ${topic}`,
     ),
     cause: `${inLine(reason, MAX_REASON_CHARS).replace(/[.\s]+$/, '')}.`,
-    ...cureOfUnwritten(id, topic, reason, limits),
+    ...fixOfUnwritten(id, topic, reason, limits),
   }
 }
 
-function cureOfUnwritten(id: string, source: string, reason: string, { toolOptions }: Limits): Cure {
+function fixOfUnwritten(id: string, source: string, reason: string, { toolOptions }: Limits): Fix {
   const [, topic, lack] = WITHOUT_TOPIC.exec(reason) ?? []
   if (topic === undefined)
-    return cure`repair the topic of its dead letters, or name another one. To see its name: [[kafka-configs ${toolOptions} --describe --group ${typedName(id, 'GROUP')}]]`
+    return fix`repair the topic of its dead letters, or name another one. To see its name: [[kafka-configs ${toolOptions} --describe --group ${typedName(id, 'GROUP')}]]`
   return lack === 'exist'
-    ? cure`if add-queue has declared the queue, run apply. Otherwise create the topic, and add --config encryption.key=KEY if ${source} has a key: [[kafka-topics ${toolOptions} --create --topic ${topic} --config ${TAKES_DEAD_LETTERS}]]`
-    : cure`[[kafka-configs ${toolOptions} --alter --topic ${topic} --add-config ${TAKES_DEAD_LETTERS}]]`
+    ? fix`if add-queue has declared the queue, run apply. Otherwise create the topic, and add --config encryption.key=KEY if ${source} has a key: [[kafka-topics ${toolOptions} --create --topic ${topic} --config ${TAKES_DEAD_LETTERS}]]`
+    : fix`[[kafka-configs ${toolOptions} --alter --topic ${topic} --add-config ${TAKES_DEAD_LETTERS}]]`
 }
 
 export function discardsProblem(
@@ -101,7 +101,7 @@ export function discardsProblem(
       `has discarded ${counted(sure, 'record')} of ${topic}${hasOtherTopics ? ' and other topics' : ''}`,
     ),
     ...(nowMs - atMs >= MISSED_MS && { severity: 'notice' }),
-    ...cure`the workers' logs may name these records. To keep further ones as dead letters, remove errors.deadletterqueue.topic.name from the queue's entry if add-queue has declared it, and run apply. Otherwise: [[${create}]]; then: [[${use}]]`,
+    ...fix`the workers' logs may name these records. To keep further ones as dead letters, remove errors.deadletterqueue.topic.name from the queue's entry if add-queue has declared it, and run apply. Otherwise: [[${create}]]; then: [[${use}]]`,
   }
 }
 

@@ -2,7 +2,7 @@
 import { type Quota, STOPPING_PAUSE_MS, type Symptoms } from '../common/runtime/symptoms.ts'
 import { shownName, spanText, typedName } from './group-problems.ts'
 import type { Problem } from './known-problems.ts'
-import { cure } from './steps.ts'
+import { fix } from './steps.ts'
 import { clientOf, listed, sinceText } from './symptom-words.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
 
@@ -27,14 +27,14 @@ export function quotaProblems(brokers: readonly Pick<Symptoms, 'refusals'>[], ta
       return {
         ...common,
         text: `${quota} has been slowing down ${whom}`,
-        ...cure`to see the quota: [[${`${tool} --describe`}]]`,
+        ...fix`to see the quota: [[${`${tool} --describe`}]]`,
       }
     return {
       ...common,
       severity: stopped.some((one) => one.throttle!.pausesCanary) ? 'critical' : 'warning',
       text: `${quota} has been blocking ${whom}: one request causes a pause of ${spanText(throttle.pauseMs)}`,
       why: 'most clients time out after 30 s, so their requests may fail.',
-      ...cure`raise the quota, or remove it: [[${`${tool} --alter --delete-config ${throttle.key}`}]]. Then restart the clients that still wait, because a pause that has begun continues`,
+      ...fix`raise the quota, or remove it: [[${`${tool} --alter --delete-config ${throttle.key}`}]]. Then restart the clients that still wait, because a pause that has begun continues`,
     }
   })
 }

@@ -2,7 +2,7 @@
 import type { NamedNode, Problem } from './known-problems.ts'
 import type { UnreadableRecord } from './schema-problems.ts'
 import { shellWord } from './words.ts'
-import { cure } from './steps.ts'
+import { fix } from './steps.ts'
 
 export interface Readiness {
   readonly name: string
@@ -21,7 +21,7 @@ export function readinessProblems(node: NamedNode, services: readonly Readiness[
         node,
         about: name,
         text: `${name}.service on node ${node.id} is not ready`,
-        ...cure`[[npm run provision -- restart ${which}]]; if that does not help: [[npm run provision -- logs --no-follow ${which}]]`,
+        ...fix`[[npm run provision -- restart ${which}]]; if that does not help: [[npm run provision -- logs --no-follow ${which}]]`,
       }
     })
 }

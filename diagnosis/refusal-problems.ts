@@ -4,7 +4,7 @@ import { clientErrorOf } from './client-errors.ts'
 import type { Problem } from './known-problems.ts'
 import type { Place } from './places.ts'
 import { type Case, type RefusalReport, summedRefusals } from './refusal-sum.ts'
-import { cure, say } from './steps.ts'
+import { fix, say } from './steps.ts'
 import {
   causeFrom,
   clientOf,
@@ -157,7 +157,7 @@ function adviceFor(cases: readonly LastingRefusal[], place: Place, caller: Calle
   // Such an error is most often the cluster's, and not the client's.
   if (isRetriable(error)) return logsAt(place)
   if (!error.endsWith('AUTHORIZATION_FAILED'))
-    return cure`correct the client, or the setting that the error names. The brokers' log may say more: [[${logsAt(place).command}]]`
+    return fix`correct the client, or the setting that the error names. The brokers' log may say more: [[${logsAt(place).command}]]`
   const file = place.kind === 'local' ? 'users.yaml' : 'cluster.yaml'
   const right = cases.find((one) => one.right)?.right
   const question =
@@ -167,20 +167,20 @@ function adviceFor(cases: readonly LastingRefusal[], place: Place, caller: Calle
   if (denial)
     return {
       cause: `an ACL of ${inLine(denial.principal, MAX_NAME_CHARS)} denies it: ${denial.rule}.`,
-      ...cure`if that ACL is a mistake, remove it with kafka-acls --remove. To check the permission afterwards: [[${access}]]`,
+      ...fix`if that ACL is a mistake, remove it with kafka-acls --remove. To check the permission afterwards: [[${access}]]`,
     }
   const missing = cases.map((one) => caller.missingFor?.(one)).find(Boolean)
   if (missing)
     return {
       cause: `${file} gives ${user} a permission that the cluster lacks: ${missing}.`,
-      ...cure`[[npm run provision -- apply]]`,
+      ...fix`[[npm run provision -- apply]]`,
     }
   return {
     cause: cases[0]!.mayBeOver
       ? 'no ACL allowed this at that time, or an ACL denied it.'
       : 'no ACL allows this, or an ACL denies it.',
     ...(caller.isManaged?.(user)
-      ? cure`if ${file} gives this permission, restore it: [[npm run provision -- apply]]. To see which rule decides: [[${access}]]`
-      : cure`to see which rule decides, or what ${file} lacks: [[${access}]]`),
+      ? fix`if ${file} gives this permission, restore it: [[npm run provision -- apply]]. To see which rule decides: [[${access}]]`
+      : fix`to see which rule decides, or what ${file} lacks: [[${access}]]`),
   }
 }

@@ -1,6 +1,6 @@
 /** The problems that a schema registry reports at /health. */
 import type { Problem } from './known-problems.ts'
-import { cure } from './steps.ts'
+import { fix } from './steps.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
 
 export interface UnreadableRecord {
@@ -46,13 +46,13 @@ export function unreadableSchemas(
           text: `the schema registry lacks the first records of _schemas: ${reason}`,
           cause: 'most likely its files were removed from all replicas.',
           why: 'the registry serves the remaining schemas, but takes no new one. Consumers cannot decode records with a lost schema.',
-          ...cure`if the cluster has a bucket, restore the topic: docs/runbooks/removed-files.md#schemas-are-lost. Otherwise continue with the remaining schemas, which deletes nothing: [[${verb('schemas rewrite --accept-loss')}]]`,
+          ...fix`if the cluster has a bucket, restore the topic: docs/runbooks/removed-files.md#schemas-are-lost. Otherwise continue with the remaining schemas, which deletes nothing: [[${verb('schemas rewrite --accept-loss')}]]`,
         }
       : {
           kind: 'schemas-unreadable',
           about: String(offset),
           text: `the schema registry cannot use the record at offset ${offset} of _schemas: ${reason}`,
-          ...cure`read it, as an administrator: [[kafka-console-consumer ${toolOptions(target)} --topic _schemas --partition 0 --offset ${offset} --max-messages 1 --formatter-property print.key=true]]. If it is a schema, discarding it leaves the records with its id unreadable. Otherwise: [[${verb(`schemas discard ${offset}`)}]]`,
+          ...fix`read it, as an administrator: [[kafka-console-consumer ${toolOptions(target)} --topic _schemas --partition 0 --offset ${offset} --max-messages 1 --formatter-property print.key=true]]. If it is a schema, discarding it leaves the records with its id unreadable. Otherwise: [[${verb(`schemas discard ${offset}`)}]]`,
         },
   )
 }

@@ -3,16 +3,16 @@
 /** A command of `run` never deletes records or offsets, because people copy it without reading. */
 export type Step = { readonly say: string } | { readonly run: string }
 
-export interface Cure {
+export interface Fix {
   readonly command: string
   readonly steps: readonly Step[]
 }
 
 /**
- * The author marks each command: cure`attach it, then: [[npm run provision]]`. Only the template's own text has marks, so the name of
+ * The author marks each command: fix`attach it, then: [[npm run provision]]`. Only the template's own text has marks, so the name of
  * a group cannot become a command.
  */
-export function cure(texts: TemplateStringsArray, ...values: readonly (string | number)[]): Cure {
+export function fix(texts: TemplateStringsArray, ...values: readonly (string | number)[]): Fix {
   const parts = ['']
   for (const [index, text] of texts.entries()) {
     const [first, ...others] = text.split(/\[\[|\]\]/)
@@ -26,23 +26,26 @@ export function cure(texts: TemplateStringsArray, ...values: readonly (string | 
   return { command: parts.join(''), steps }
 }
 
-export function run(command: string): Cure {
-  return cure`[[${command}]]`
+export function run(command: string): Fix {
+  return fix`[[${command}]]`
 }
 
-export function say(words: string): Cure {
-  return cure`${words}`
+export function say(words: string): Fix {
+  return fix`${words}`
 }
 
 /** A line without steps is only words. Consoles of an earlier release send such lines. */
-export function cureIn({ command, steps }: Pick<Cure, 'command'> & Partial<Cure>): Cure {
+export function fixIn({ command, steps }: Pick<Fix, 'command'> & Partial<Fix>): Fix {
   return steps === undefined ? say(command) : { command, steps }
 }
 
-export function reworded(given: Parameters<typeof cureIn>[0], change: (text: string) => string): Cure {
-  const { command, steps } = cureIn(given)
+export function reworded(given: Parameters<typeof fixIn>[0], change: (text: string) => string): Fix {
+  const { command, steps } = fixIn(given)
   return {
     command: change(command),
     steps: steps.map((step) => ('run' in step ? { run: change(step.run) } : { say: change(step.say) })),
   }
 }
+
+/** @deprecated The names up to 0.5.0. */
+export { type Fix as Cure, fix as cure, fixIn as cureIn }

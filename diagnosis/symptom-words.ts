@@ -1,7 +1,7 @@
 /** The phrases that the findings about clients share. */
 import type { Refused } from '../common/runtime/symptoms.ts'
 import { type Place, verbHere } from './places.ts'
-import { type Cure, run } from './steps.ts'
+import { type Fix, run } from './steps.ts'
 import { inLine, shellWord } from './words.ts'
 
 export const MAX_NAME_CHARS = 100
@@ -20,7 +20,7 @@ export function verbAt(place: Place, verb: string): string {
   return place.kind === 'local' ? verbHere(place.folder, verb) : `npm run provision -- ${verb}`
 }
 
-export function logsAt(place: Place): Cure {
+export function logsAt(place: Place): Fix {
   return run(
     place.kind === 'local'
       ? `tail -n 50 ${shellWord(place.folder)}/broker*/broker.log`

@@ -1,6 +1,6 @@
 /** Finds settings of topics that work today, and lose data later. */
 import type { Problem } from './known-problems.ts'
-import { cure } from './steps.ts'
+import { fix } from './steps.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
 import { counted } from './words.ts'
 
@@ -21,7 +21,7 @@ export function topicProblems(topics: readonly TopicFacts[], nodes: number, targ
       kind: 'state-topic-deletes',
       about: name,
       text: `${name} has cleanup.policy=${cleanup}`,
-      ...cure`as an administrator: [[kafka-configs ${toolOptions(target)} --alter --topic ${name} --add-config cleanup.policy=compact]]`,
+      ...fix`as an administrator: [[kafka-configs ${toolOptions(target)} --alter --topic ${name} --add-config cleanup.policy=compact]]`,
     }))
   const single =
     nodes < 2

@@ -2,7 +2,7 @@
 import { partitionOfKey } from '../common/protocol/java-hash.ts'
 import { shownName, STILL_MS, typedName } from './group-problems.ts'
 import type { Problem } from './known-problems.ts'
-import { cure } from './steps.ts'
+import { fix } from './steps.ts'
 import { ageText, counted, shellWord } from './words.ts'
 
 export interface OpenTransaction {
@@ -45,7 +45,7 @@ export function transactionProblems(
         text: `an open transaction in ${holder}-${own[0]!.partition} blocks ${whom}`,
         cause:
           "no coordinator names it. It hangs, or the console's user lacks Describe on its transactional id.",
-        ...cure`[[kafka-transactions ${toolOptions} describe-producers --topic ${shellWord(holder)} --partition ${own[0]!.partition}]]`,
+        ...fix`[[kafka-transactions ${toolOptions} describe-producers --topic ${shellWord(holder)} --partition ${own[0]!.partition}]]`,
       }
     const { transactionalId: id, startMs, timeoutMs } = holder
     const topics = (own.length > 0 ? own : holder.topics).slice(0, 1).map(({ topic }) => topic)
@@ -56,7 +56,7 @@ export function transactionProblems(
       names: { groups, topics },
       ...(all.length === 0 ? { text, severity: 'notice' } : { text: `${text}, and blocks ${whom}` }),
       cause: `its producer has neither committed nor aborted it. The brokers abort it when it is ${ageText(timeoutMs)} old (transaction.timeout.ms).`,
-      ...cure`[[kafka-transactions ${toolOptions} describe --transactional-id ${typedName(id, 'ID')}]]; then read the log of that producer. If it is dead, start it again with the same transactional id, which aborts the transaction`,
+      ...fix`[[kafka-transactions ${toolOptions} describe --transactional-id ${typedName(id, 'ID')}]]; then read the log of that producer. If it is dead, start it again with the same transactional id, which aborts the transaction`,
     }
   })
 }

@@ -9175,21 +9175,21 @@ var FetchSession = class {
   #id = NO_SESSION;
   #epoch = FULL;
   #told = /* @__PURE__ */ new Map();
-  /** Returns the part of the next request that says `wishes`. */
-  request(wishes) {
+  /** Returns the part of the next request that asks for `desired`. */
+  request(desired) {
     const isReplaced = ({ name, topicId, reader }) => {
       const told = this.#told.get(name);
       return told !== void 0 && (told.topicId !== topicId || told.reader !== reader);
     };
-    if (wishes.some(isReplaced)) this.restart();
+    if (desired.some(isReplaced)) this.restart();
     const before = this.#told;
-    this.#told = new Map(wishes.map((wish) => [wish.name, wish]));
-    const changed = wishes.filter((wish) => !isSame(wish, before.get(wish.name)));
+    this.#told = new Map(desired.map((request) => [request.name, request]));
+    const changed = desired.filter((request) => !isSame(request, before.get(request.name)));
     const forgotten = [...before.values()].filter(({ name }) => !this.#told.has(name));
     return {
       sessionId: this.#id,
-      sessionEpoch: this.#epoch === FULL && wishes.length < MIN_PARTITIONS ? FULL_WITHOUT_SESSION : this.#epoch,
-      topics: inTopics(changed, (wish) => wish),
+      sessionEpoch: this.#epoch === FULL && desired.length < MIN_PARTITIONS ? FULL_WITHOUT_SESSION : this.#epoch,
+      topics: inTopics(changed, (request) => request),
       forgottenTopicsData: inTopics(forgotten, ({ partition }) => partition)
     };
   }
@@ -9205,12 +9205,12 @@ var FetchSession = class {
     this.#told = /* @__PURE__ */ new Map();
   }
 };
-function isSame(wish, told) {
-  return wish.fetchOffset === told?.fetchOffset && wish.lastFetchedEpoch === told.lastFetchedEpoch && wish.currentLeaderEpoch === told.currentLeaderEpoch;
+function isSame(request, told) {
+  return request.fetchOffset === told?.fetchOffset && request.lastFetchedEpoch === told.lastFetchedEpoch && request.currentLeaderEpoch === told.currentLeaderEpoch;
 }
-function inTopics(wishes, partOf) {
+function inTopics(desired, partOf) {
   return Array.from(
-    groupBy(wishes, ({ topic }) => topic),
+    groupBy(desired, ({ topic }) => topic),
     ([topic, own]) => ({
       topic,
       topicId: own[0].topicId,
@@ -9502,7 +9502,9 @@ var Fetcher = class {
   async #fetch(leader, source, readers, maxBytes, shortWaitMs) {
     const { settings } = this.#background;
     const first = source.requests++ % readers.length;
-    const asked = [...readers.slice(first), ...readers.slice(0, first)].map((reader) => this.#wishOf(reader));
+    const asked = [...readers.slice(first), ...readers.slice(0, first)].map(
+      (reader) => this.#requestOf(reader)
+    );
     const hasIds = asked.every(({ topicId }) => topicId !== ZERO_UUID);
     const overdue = setInterval(
       () => this.#watch.refreshSoon(),
@@ -9537,7 +9539,7 @@ var Fetcher = class {
       this.planSoon();
     }
   }
-  #wishOf(reader) {
+  #requestOf(reader) {
     return {
       reader,
       version: reader.version,
@@ -9555,12 +9557,12 @@ var Fetcher = class {
     const delivery = { sizeBytes: 0, unreadChunks: 0 };
     const byTopic2 = groupBy(asked, responses[0]?.topic ? ({ topic }) => topic : ({ topicId }) => topicId);
     for (const { topic, topicId, partitions } of responses) {
-      const wishes = new Map(byTopic2.get(topic || topicId)?.map((wish) => [wish.partition, wish]));
+      const desired = new Map(byTopic2.get(topic || topicId)?.map((request) => [request.partition, request]));
       for (const answer of partitions) {
         delivery.sizeBytes += answer.records?.length ?? 0;
-        const wish = wishes.get(answer.partitionIndex);
-        if (wish === void 0) continue;
-        const { reader, version, fetchOffset } = wish;
+        const request = desired.get(answer.partitionIndex);
+        if (request === void 0) continue;
+        const { reader, version, fetchOffset } = request;
         if (reader.version === version && reader.fetchOffset === fetchOffset)
           this.#take(reader, answer, delivery);
       }
@@ -12778,9 +12780,9 @@ var ShareFetcher = class {
       }
     );
     for (const [session, sending] of sendings) {
-      const wish = fetches.get(session);
-      if (wish)
-        void session.fetch(sending, { ...wish, acquireMode: demand.acquireMode }).then(this.#onAnswer);
+      const request = fetches.get(session);
+      if (request)
+        void session.fetch(sending, { ...request, acquireMode: demand.acquireMode }).then(this.#onAnswer);
       else if (sending.byPartition.size > 0) void session.acknowledge(sending).then(this.#onAnswer);
       else if (this.#isUnused(session) && session.isOpen) void session.close().then(this.#onAnswer);
     }

@@ -5249,11 +5249,11 @@ async function settingsOf2(config, topology) {
   const needsTransactions = own.choice("processing.guarantee", ["at_least_once", "exactly_once_v2"]) === "exactly_once_v2";
   const isExactlyOnce = needsTransactions || topology.subtopologies.some(({ stores }) => stores.length > 0);
   const hasRepartition = topology.subtopologies.flatMap(sourcesOf).some(({ isRepartition }) => isRepartition);
-  const wishedMs = own.integer("commit.interval.ms") ?? (needsTransactions || hasRepartition ? 100 : 1e3);
+  const requestedMs = own.integer("commit.interval.ms") ?? (needsTransactions || hasRepartition ? 100 : 1e3);
   const consumer = consumerOf(new Prefixed(read2, "main.consumer.", "consumer."), isExactlyOnce);
   const producer = producerOf(new Prefixed(read2, "producer."));
-  const commitIntervalMs = needsTransactions ? wishedMs : Math.min(
-    wishedMs,
+  const commitIntervalMs = needsTransactions ? requestedMs : Math.min(
+    requestedMs,
     hasRepartition ? 1e3 : MAX_INTERVAL_MS,
     (producer.transactionTimeoutMs ?? Infinity) / 2
   );
@@ -8555,7 +8555,7 @@ var TableInputs = class {
     const { cluster, topics } = this.#around;
     if ((await cleanupOf(cluster, topic))?.hasRetention === false) return this.#emptied(topic);
     return new StreamsError(
-      `Topic ${topic} has lost changes that the application had not read, so its table may be outdated. ${this.#cure(topic)}
+      `Topic ${topic} has lost changes that the application had not read, so its table may be outdated. ${this.#fix(topic)}
 ${topics.confirmAdvice("none of the lost changes was a delete", topic)}${topics.resetAdvice}`
     );
   }
@@ -8586,11 +8586,11 @@ ${topics.confirmAdvice("none of the lost changes was a delete", topic)}${topics.
         `${problem} If it needs them, turn the topic's retention off, and write the rows again.`
       );
     throw new StreamsError(
-      `${problem} ${this.#cure(topic)} Then start again.
+      `${problem} ${this.#fix(topic)} Then start again.
 ${topics.confirmAdvice("the table does not need these rows", topic, "--to-earliest")}`.trimEnd()
     );
   }
-  #cure(topic) {
+  #fix(topic) {
     return snapshotAdvice(this.#around.settings.cluster.bootstrap[0], topic);
   }
   async #firstOffsets(partitions) {
@@ -8889,9 +8889,9 @@ async function withPossibleGuarantee(cluster, settings, processId) {
   const { applicationId, isExactlyOnce, needsTransactions, warn } = settings;
   if (!isExactlyOnce || needsTransactions) return settings;
   const transactionalId = transactionalIdOf(applicationId, processId);
-  function without(reason, cure) {
+  function without(reason, fix) {
     warn(
-      `The application runs without transactions: ${reasonOf(reason)} After a failure, records may count twice. A process that freezes in the middle of a commit may overwrite newer state. ${cure}`
+      `The application runs without transactions: ${reasonOf(reason)} After a failure, records may count twice. A process that freezes in the middle of a commit may overwrite newer state. ${fix}`
     );
     return { ...settings, isExactlyOnce: false };
   }

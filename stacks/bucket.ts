@@ -17,7 +17,7 @@ import type { BucketOnAws, StackSettings } from './settings.ts'
 const POLICY_OUTPUT = 'bucket_policy'
 const OLD_VERSIONS_DAYS = 7
 
-interface Surroundings {
+interface BucketContext {
   readonly network: Network
   readonly partition: string
   /** Undefined if the nodes have the operator's own instance profile. The policy is then only an output. */
@@ -28,7 +28,7 @@ export class Bucket extends Construct {
   /** Only if the stack makes the bucket. */
   readonly url: string | undefined
 
-  constructor(scope: Construct, settings: StackSettings, { network, partition, roleId }: Surroundings) {
+  constructor(scope: Construct, settings: StackSettings, { network, partition, roleId }: BucketContext) {
     super(scope, 'bucket')
     const { existing, prefix, region, usesRole } = settings.bucket!
     const name = existing ?? this.make(settings)

@@ -11,7 +11,7 @@ import { Queries, StoreUnavailableError } from './runtime/queries.ts'
 import { type QueryServer, serveQueries } from './runtime/query-server.ts'
 import { Schemas } from './runtime/schemas.ts'
 import { type Settings, settingsOf, type StreamsConfig } from './runtime/settings.ts'
-import type { Surroundings } from './runtime/surroundings.ts'
+import type { StreamsContext } from './runtime/context.ts'
 import type { TaskStatus } from './runtime/task-set.ts'
 import { Topics } from './runtime/topics.ts'
 import { Worker } from './runtime/worker.ts'
@@ -54,7 +54,7 @@ export class KafkaStreams {
   readonly #running = Promise.withResolvers<void>()
   readonly #ended = Promise.withResolvers<void>()
   #phase: 'new' | 'started' | 'closed' | 'failed' = 'new'
-  #around: Surroundings | undefined
+  #around: StreamsContext | undefined
   #worker: Worker | undefined
   #server: QueryServer | undefined
   #tooLate: StreamsError | undefined
@@ -177,7 +177,7 @@ export class KafkaStreams {
     if (this.#stop.signal.aborted) return
     const cluster = new Cluster({ ...settings.cluster, onRetry: outageWarner(settings) })
     const ended = new AbortController()
-    const around: Surroundings = (this.#around = {
+    const around: StreamsContext = (this.#around = {
       processId: randomUUID(),
       topology,
       settings,

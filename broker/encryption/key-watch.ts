@@ -9,7 +9,7 @@ import { repeat } from '../../common/runtime/repeat.ts'
 import { isKeyFile } from './key-file.ts'
 import type { KeyRing, KeyRingOptions } from './key-ring.ts'
 
-/** While a key is missing, checks come this often. So the report ends soon after the cure. */
+/** While a key is missing, checks come this often. So the report ends soon after the fix. */
 const AGAIN_MS = 2_000
 /** The registration of a broker is one value in the quorum. */
 const MAX_REPORTED = 100

@@ -58,7 +58,7 @@ export class Stalls {
   #stopLeaving: (() => void) | undefined
 
   constructor(options: StallsOptions) {
-    const { config, clock, surroundings, metricsFolder } = options
+    const { config, clock, surroundings: context, metricsFolder } = options
     const directories = config.logDirs
     this.#options = options
     this.#stallMs = Math.max(LEAST_STALL_MS, neglectedAfterMs(config.get('quorum.session.timeout.ms')))
@@ -67,11 +67,11 @@ export class Stalls {
     this.#disks = new WatchedDisks({
       directories,
       stallMs: this.#stallMs,
-      deviceWrites: surroundings?.deviceWrites ?? deviceWrites,
+      deviceWrites: context?.deviceWrites ?? deviceWrites,
       onStall: (stall) => this.#onStall(stall),
       clock,
     })
-    this.files = this.#disks.watch(surroundings?.files ?? nodeFiles)
+    this.files = this.#disks.watch(context?.files ?? nodeFiles)
   }
 
   /** Until this call, stalls are only reported. */

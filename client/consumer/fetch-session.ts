@@ -11,7 +11,7 @@ import type { TopicPartition } from '../cluster.ts'
 import type { PartitionReader } from './partition-reader.ts'
 
 /** What a fetch asks about one partition. */
-export interface Wish extends TopicPartition {
+export interface PartitionFetch extends TopicPartition {
   readonly reader: PartitionReader
   readonly name: string
   readonly topicId: string
@@ -32,25 +32,25 @@ const MIN_PARTITIONS = 16
 export class FetchSession {
   #id = NO_SESSION
   #epoch = FULL
-  #told = new Map<string, Wish>()
+  #told = new Map<string, PartitionFetch>()
 
-  /** Returns the part of the next request that says `wishes`. */
-  request(wishes: readonly Wish[]): SessionFields {
+  /** Returns the part of the next request that asks for `desired`. */
+  request(desired: readonly PartitionFetch[]): SessionFields {
     // A broker says only once where a partition ends, so a new reader needs a new session.
-    const isReplaced = ({ name, topicId, reader }: Wish): boolean => {
+    const isReplaced = ({ name, topicId, reader }: PartitionFetch): boolean => {
       const told = this.#told.get(name)
       return told !== undefined && (told.topicId !== topicId || told.reader !== reader)
     }
-    if (wishes.some(isReplaced)) this.restart()
+    if (desired.some(isReplaced)) this.restart()
     const before = this.#told
-    this.#told = new Map(wishes.map((wish) => [wish.name, wish]))
-    const changed = wishes.filter((wish) => !isSame(wish, before.get(wish.name)))
+    this.#told = new Map(desired.map((request) => [request.name, request]))
+    const changed = desired.filter((request) => !isSame(request, before.get(request.name)))
     const forgotten = [...before.values()].filter(({ name }) => !this.#told.has(name))
     return {
       sessionId: this.#id,
       sessionEpoch:
-        this.#epoch === FULL && wishes.length < MIN_PARTITIONS ? FULL_WITHOUT_SESSION : this.#epoch,
-      topics: inTopics(changed, (wish) => wish),
+        this.#epoch === FULL && desired.length < MIN_PARTITIONS ? FULL_WITHOUT_SESSION : this.#epoch,
+      topics: inTopics(changed, (request) => request),
       forgottenTopicsData: inTopics(forgotten, ({ partition }) => partition),
     }
   }
@@ -69,20 +69,20 @@ export class FetchSession {
   }
 }
 
-function isSame(wish: Wish, told: Wish | undefined): boolean {
+function isSame(request: PartitionFetch, told: PartitionFetch | undefined): boolean {
   return (
-    wish.fetchOffset === told?.fetchOffset &&
-    wish.lastFetchedEpoch === told.lastFetchedEpoch &&
-    wish.currentLeaderEpoch === told.currentLeaderEpoch
+    request.fetchOffset === told?.fetchOffset &&
+    request.lastFetchedEpoch === told.lastFetchedEpoch &&
+    request.currentLeaderEpoch === told.currentLeaderEpoch
   )
 }
 
 function inTopics<Part>(
-  wishes: readonly Wish[],
-  partOf: (wish: Wish) => Part,
+  desired: readonly PartitionFetch[],
+  partOf: (request: PartitionFetch) => Part,
 ): { topic: string; topicId: string; partitions: Part[] }[] {
   return Array.from(
-    Map.groupBy(wishes, ({ topic }) => topic),
+    Map.groupBy(desired, ({ topic }) => topic),
     ([topic, own]) => ({
       topic,
       topicId: own[0]!.topicId,
@@ -90,3 +90,6 @@ function inTopics<Part>(
     }),
   )
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type PartitionFetch as Wish }

@@ -16,7 +16,7 @@ import { type DecodedResponse, ZERO_UUID } from '../../common/protocol/schema.ts
 import type { Broker } from '../cluster.ts'
 import { checked, errorOf } from '../errors.ts'
 import type { Background } from './background.ts'
-import { FetchSession, type Wish } from './fetch-session.ts'
+import { FetchSession, type PartitionFetch } from './fetch-session.ts'
 import { madeAgain } from './new-partitions.ts'
 import type { Delivery, PartitionReader } from './partition-reader.ts'
 import type { Readers } from './readers.ts'
@@ -26,7 +26,7 @@ import { topicError, type TopicWatch } from './topic-watch.ts'
 type Response = DecodedResponse<typeof Fetch>
 type Answer = Response['responses'][number]['partitions'][number]
 
-interface Asked extends Wish {
+interface Asked extends PartitionFetch {
   readonly version: number
 }
 
@@ -168,7 +168,9 @@ export class Fetcher {
     const { settings } = this.#background
     // A broker without a session fills its response in this order, so each partition must be the first at times.
     const first = source.requests++ % readers.length
-    const asked = [...readers.slice(first), ...readers.slice(0, first)].map((reader) => this.#wishOf(reader))
+    const asked = [...readers.slice(first), ...readers.slice(0, first)].map((reader) =>
+      this.#requestOf(reader),
+    )
     const hasIds = asked.every(({ topicId }) => topicId !== ZERO_UUID)
     const overdue = setInterval(
       () => this.#watch.refreshSoon(),
@@ -204,7 +206,7 @@ export class Fetcher {
     }
   }
 
-  #wishOf(reader: PartitionReader): Asked {
+  #requestOf(reader: PartitionReader): Asked {
     return {
       reader,
       version: reader.version,
@@ -223,12 +225,12 @@ export class Fetcher {
     const delivery: Delivery = { sizeBytes: 0, unreadChunks: 0 }
     const byTopic = Map.groupBy(asked, responses[0]?.topic ? ({ topic }) => topic : ({ topicId }) => topicId)
     for (const { topic, topicId, partitions } of responses) {
-      const wishes = new Map(byTopic.get(topic || topicId)?.map((wish) => [wish.partition, wish]))
+      const desired = new Map(byTopic.get(topic || topicId)?.map((request) => [request.partition, request]))
       for (const answer of partitions) {
         delivery.sizeBytes += answer.records?.length ?? 0
-        const wish = wishes.get(answer.partitionIndex)
-        if (wish === undefined) continue
-        const { reader, version, fetchOffset } = wish
+        const request = desired.get(answer.partitionIndex)
+        if (request === undefined) continue
+        const { reader, version, fetchOffset } = request
         if (reader.version === version && reader.fetchOffset === fetchOffset)
           this.#take(reader, answer, delivery)
       }

@@ -11,13 +11,13 @@ import { planFetches } from './fetch-plan.ts'
 import type { Lock, RecordLock, SharePartition } from './locks.ts'
 import { ShareMember } from './member.ts'
 import type { Acknowledged } from './options.ts'
-import { type FetchWish, type SessionEvents, ShareSession } from './session.ts'
+import { type FetchOptions, type SessionEvents, ShareSession } from './session.ts'
 
 export type AcknowledgeType = Exclude<keyof typeof ACKNOWLEDGE, 'gap'>
 
 /** What the application can take now. */
 export interface Demand {
-  readonly acquireMode: FetchWish['acquireMode']
+  readonly acquireMode: FetchOptions['acquireMode']
   /** `waiting` records are acquired already. */
   records(waiting: number): number
 }
@@ -136,9 +136,9 @@ export class ShareFetcher {
       },
     )
     for (const [session, sending] of sendings) {
-      const wish = fetches.get(session)
-      if (wish)
-        void session.fetch(sending, { ...wish, acquireMode: demand!.acquireMode }).then(this.#onAnswer)
+      const request = fetches.get(session)
+      if (request)
+        void session.fetch(sending, { ...request, acquireMode: demand!.acquireMode }).then(this.#onAnswer)
       else if (sending.byPartition.size > 0) void session.acknowledge(sending).then(this.#onAnswer)
       else if (this.#isUnused(session) && session.isOpen) void session.close().then(this.#onAnswer)
     }

@@ -34,7 +34,7 @@ export interface SessionEvents extends LockEvents {
   onMoved(partition?: SharePartition, leader?: Address & { readonly leaderEpoch: number }): void
 }
 
-export interface FetchWish {
+export interface FetchOptions {
   readonly maxRecords: number
   readonly maxWaitMs: number
   readonly acquireMode: keyof typeof ACQUIRE_MODES
@@ -95,7 +95,7 @@ export class ShareSession {
   }
 
   /** Like `acknowledge` and `close`, it never rejects. */
-  async fetch(sending: Sending, { maxRecords, maxWaitMs, acquireMode }: FetchWish): Promise<void> {
+  async fetch(sending: Sending, { maxRecords, maxWaitMs, acquireMode }: FetchOptions): Promise<void> {
     const [asked, askedMs] = [this.partitions, performance.now()]
     const forgotten = this.#told.filter((partition) => !asked.includes(partition))
     this.#told = asked
@@ -158,7 +158,7 @@ export class ShareSession {
 
   async #exchange(
     sending: Sending,
-    { maxRecords, maxWaitMs }: Omit<FetchWish, 'acquireMode'>,
+    { maxRecords, maxWaitMs }: Omit<FetchOptions, 'acquireMode'>,
     send: (connection: Connection) => Promise<void>,
   ): Promise<void> {
     this.request = {

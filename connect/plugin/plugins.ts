@@ -94,7 +94,7 @@ export interface SourceContext<S extends Settings> extends TaskContext<S> {
 /** A position without a record moves only the offset. The position that a source gave last is stored after those of other partitions. */
 export type SourceItem = SourceRecord | Position
 
-export interface SnapshotWish {
+export interface SnapshotRequest {
   readonly tables: readonly string[]
   /** The user has emptied their copies. */
   readonly areEmptied: boolean
@@ -111,7 +111,7 @@ export interface Source<S extends Settings = Settings> extends Connector<S> {
   /** The bytes of log that the source's system keeps for this connector. The worker also asks while no task runs. */
   retainedBytes?(context: TaskContext<S>): Promise<number | undefined>
   /** The positions that make the next task read these tables again. Throws for a table that the source does not have. */
-  snapshotRequests?(settings: ValuesOf<S>, stored: readonly Position[], wish: SnapshotWish): Position[]
+  snapshotRequests?(settings: ValuesOf<S>, stored: readonly Position[], request: SnapshotRequest): Position[]
   /**
    * The worker asks for the next item only when Kafka has room. An array is faster than single items, and no transaction ends inside
    * an array. If `read` throws, the task starts again from the stored offsets. If it returns, the task rests. If an error has
@@ -250,3 +250,6 @@ export function defineTransform<S extends Settings>(transform: Omit<Transform<S>
 export function definePredicate<S extends Settings>(predicate: Omit<Predicate<S>, 'kind'>): Predicate<S> {
   return { ...predicate, kind: 'predicate' }
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type SnapshotRequest as SnapshotWish }

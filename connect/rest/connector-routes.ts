@@ -122,16 +122,16 @@ export function connectorRoutes({ parts, changes, tasks }: Worker): Routes {
     'DELETE /connectors/*/offsets': (_, name) => changeOffsets(name, 'reset'),
 
     async 'POST /connectors/*/snapshot'({ query }, name) {
-      const wish = { tables: tablesIn(query, 'snapshot'), areEmptied: query.get('emptied') === 'true' }
-      await (await offsetsOf(existing(parts, name))).requestSnapshot(wish)
-      return [202, { message: `While the connector runs, it reads ${wish.tables.join(', ')} again.` }]
+      const request = { tables: tablesIn(query, 'snapshot'), areEmptied: query.get('emptied') === 'true' }
+      await (await offsetsOf(existing(parts, name))).requestSnapshot(request)
+      return [202, { message: `While the connector runs, it reads ${request.tables.join(', ')} again.` }]
     },
     async 'POST /connectors/*/confirm'({ query }, name) {
-      const wish = { tables: tablesIn(query, 'confirm'), areEmptied: false, areConfirmed: true } as const
-      await (await offsetsOf(existing(parts, name))).requestSnapshot(wish)
+      const request = { tables: tablesIn(query, 'confirm'), areEmptied: false, areConfirmed: true } as const
+      await (await offsetsOf(existing(parts, name))).requestSnapshot(request)
       return [
         202,
-        { message: `The connector continues with ${wish.tables.join(', ')}, and deletes nothing.` },
+        { message: `The connector continues with ${request.tables.join(', ')}, and deletes nothing.` },
       ]
     },
     'DELETE /connectors/*/warnings': (_, name) =>

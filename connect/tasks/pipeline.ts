@@ -26,7 +26,7 @@ interface Step extends Stage {
   apply(record: ConnectRecord): ConnectRecord | null
 }
 
-type Surroundings = Omit<ConverterContext, 'properties' | 'workerProperties'>
+type PipelineContext = Omit<ConverterContext, 'properties' | 'workerProperties'>
 type Conversion = Stage & { readonly codec: Codec }
 
 export class Pipeline {
@@ -40,12 +40,12 @@ export class Pipeline {
   constructor(
     catalog: Catalog,
     order: TaskOrder,
-    surroundings: Surroundings,
+    context: PipelineContext,
     warn?: (message: string) => void,
   ) {
-    this.stage = this.#key = conversionOf(catalog, order, 'key', surroundings)
-    this.#value = conversionOf(catalog, order, 'value', surroundings)
-    this.#header = conversionOf(catalog, order, 'header', surroundings)
+    this.stage = this.#key = conversionOf(catalog, order, 'key', context)
+    this.#value = conversionOf(catalog, order, 'value', context)
+    this.#header = conversionOf(catalog, order, 'header', context)
     const { transforms } = settingsOf({ settings: CONNECTOR_KEYS.all }, order.properties)
     this.#steps = transforms.map((name) => stepOf(catalog, order.properties, name, warn))
   }
@@ -124,13 +124,13 @@ function conversionOf(
   catalog: Catalog,
   order: TaskOrder,
   part: (typeof PARTS)[number],
-  surroundings: Surroundings,
+  context: PipelineContext,
 ): Conversion {
   const key = `${part}.converter`
   const properties = order.properties[key]?.trim() ? order.properties : order.workerProperties
   const plugin = catalog.get(properties[key]!, 'converter')
   const codec = plugin.create(settingsOf(plugin, properties, `${key}.`), part, {
-    ...surroundings,
+    ...context,
     properties: below(`${key}.`, properties),
     workerProperties: order.workerProperties,
     keepsDigits: !Object.entries(order.properties).some(

@@ -13,7 +13,7 @@ import type { Cluster } from '../../client/cluster.ts'
 import { isOneOf } from '../../client/consumer/group/member.ts'
 import { resolve } from '../config/references.ts'
 import type { Flat, Position, TopicPartition } from '../plugin/data.ts'
-import type { Sink, SnapshotWish } from '../plugin/plugins.ts'
+import type { Sink, SnapshotRequest } from '../plugin/plugins.ts'
 import { settingsOf } from '../plugin/read-settings.ts'
 import type { StoredConnector } from '../store/configs.ts'
 import { SourceOffsets } from '../store/offsets.ts'
@@ -82,7 +82,7 @@ export class ConnectorOffsets {
   }
 
   /** The request waits among the offsets, where a task finds it at its start. */
-  async requestSnapshot(wish: SnapshotWish): Promise<void> {
+  async requestSnapshot(request: SnapshotRequest): Promise<void> {
     const { config, configs, offsets } = this.#parts
     const { connector, properties } = this.#order
     const source = config.catalog.find(properties['connector.class'], 'source')
@@ -94,7 +94,7 @@ export class ConnectorOffsets {
     const stored = await this.#ofSource()
     let requests
     try {
-      requests = source.snapshotRequests(settingsOf(source, properties), stored.all(), wish)
+      requests = source.snapshotRequests(settingsOf(source, properties), stored.all(), request)
     } catch (error) {
       throw new Refusal(400, this.#hide(messageOf(error)))
     }

@@ -29,7 +29,7 @@ export interface Work {
   readonly leftMs: number
 }
 
-export interface Surroundings {
+export interface AlerterContext {
   findings(): readonly Finding[]
   canSee(finding: Finding): boolean
   isGone?(finding: Finding): boolean
@@ -59,7 +59,7 @@ export class Alerter implements Office {
   readonly troubles: Troubles
   readonly couriers: readonly Courier[]
   readonly #context: Context
-  readonly #around: Surroundings
+  readonly #around: AlerterContext
   readonly #logger: Logger
   readonly #otherNodes: number
   readonly #presences: Heard<Presence>
@@ -80,7 +80,7 @@ export class Alerter implements Office {
   #steppedMs: number
   #isStopping = false
 
-  constructor(context: Context, around: Surroundings) {
+  constructor(context: Context, around: AlerterContext) {
     const { settings, clock } = context
     this.#context = context
     this.#around = around
@@ -263,3 +263,6 @@ export class Alerter implements Office {
     cancel()
   }
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type AlerterContext as Surroundings }

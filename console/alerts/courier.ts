@@ -70,10 +70,10 @@ export class Courier {
       secret === undefined
         ? `The secret ${settings.secret} is missing.`
         : checkChannelSecret(settings.kind, secret)
-    const cure =
+    const fix =
       context.settings.place === 'hosts' ? ` Type: npm run provision -- alert-secret ${settings.secret}` : ''
     this.#secret = secret?.trim() ?? ''
-    this.#flaw = flaw === undefined ? null : `${flaw}${asTyped(cure)}`
+    this.#flaw = flaw === undefined ? null : `${flaw}${asTyped(fix)}`
   }
 
   /** The delivery that is under way. */

@@ -96,7 +96,7 @@ export type ResetTarget =
   | { readonly to: 'offset'; readonly offset: number }
   | { readonly to: 'shift'; readonly by: number }
 
-export interface ResetWish {
+export interface ResetRequest {
   readonly group: string
   /** Without it: each partition for which the group has committed. */
   readonly topic?: string
@@ -130,7 +130,7 @@ export interface ResetPreview {
   readonly remarks: readonly Remark[]
 }
 
-export const previewReset = call<ResetWish, ResetPreview>('group.preview-reset', 'view')
+export const previewReset = call<ResetRequest, ResetPreview>('group.preview-reset', 'view')
 /** Writes exactly these offsets, if each `from` is still the committed one. */
 export const resetOffsets = call<{ group: string; offsets: readonly OffsetChange[] }, null>(
   'group.reset',
@@ -144,3 +144,6 @@ export const deleteGroup = call<{ group: string }, null>('group.delete', 'offset
 export function managedFileAt(place: Session['place'] | undefined): string {
   return place === 'local' ? 'users.yaml' : 'cluster.yaml'
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type ResetRequest as ResetWish }

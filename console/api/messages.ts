@@ -209,7 +209,7 @@ export interface Destination {
   readonly keepsPartitions?: boolean
 }
 
-export interface ForwardWish extends Destination {
+export interface ForwardRequest extends Destination {
   readonly source: RecordAddress | (Query & { readonly rest?: Rest })
 }
 
@@ -238,7 +238,7 @@ export interface ForwardAccount {
   readonly reason: string | null
 }
 
-export const previewForward = call<ForwardWish, ForwardPreview>('messages.preview-forward', 'messages')
+export const previewForward = call<ForwardRequest, ForwardPreview>('messages.preview-forward', 'messages')
 /** Copies exactly these records to another topic. Keys, values and headers keep their bytes. The timestamp is new. */
 export const forwardRecords = call<Forward, ForwardAccount>('messages.forward', 'produce')
 
@@ -266,3 +266,6 @@ export function positionsText(positions: readonly Position[]): string {
     },
   ).join('; ')
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type ForwardRequest as ForwardWish }

@@ -2,7 +2,7 @@
 import { call, type NoInput } from './call.ts'
 import type { Remark } from './changes.ts'
 
-export type MoveWish =
+export type MoveRequest =
   /** All replicas leave the node, as far as other nodes can take them. */
   | { readonly of: 'node'; readonly node: number }
   /** The topic is spread over these nodes. `replicas` changes its replication factor. */
@@ -42,9 +42,9 @@ export interface MovePlan {
   readonly basis: string
 }
 
-export const planMoves = call<{ wish: MoveWish }, MovePlan>('moves.plan', 'view')
+export const planMoves = call<{ wish: MoveRequest }, MovePlan>('moves.plan', 'view')
 /** `bytesPerSecond` limits what each node sends, and what it receives. Null sets no throttle. */
-export const startMoves = call<{ wish: MoveWish; basis: string; bytesPerSecond: number | null }, null>(
+export const startMoves = call<{ wish: MoveRequest; basis: string; bytesPerSecond: number | null }, null>(
   'moves.start',
   'moves',
 )
@@ -85,3 +85,6 @@ export const electPreferred = call<{ topic?: string }, { elected: number; failed
   'moves.elect',
   'moves',
 )
+
+/** @deprecated The name up to 0.5.0. */
+export { type MoveRequest as MoveWish }

@@ -3,7 +3,7 @@ import { Cluster } from '../../client/cluster.ts'
 import { CANARY_CLIENT, CANARY_TOPIC } from '../../common/canary.ts'
 import type { CanaryReport } from '../../diagnosis/canary-problems.ts'
 import type { Changing, Context } from '../parts.ts'
-import type { Picture } from '../picture/picture.ts'
+import type { ClusterSnapshot } from '../snapshot/snapshot.ts'
 import { VisitRecord } from './record.ts'
 import { createTopic, deleteTopic, fits } from './topic.ts'
 import { failureOf, GROUPS, TIMEOUT_MS, visit, type Visit } from './visit.ts'
@@ -24,7 +24,7 @@ export class Canary {
   /** By broker and step, since the start. */
   readonly failures = new Map<number, Map<string, number>>()
   readonly #context: Context
-  readonly #picture: Pick<Changing<Picture>, 'current'>
+  readonly #snapshot: Pick<Changing<ClusterSnapshot>, 'current'>
   readonly #brokers: readonly number[]
   readonly #hasBucket: () => boolean
   /** Its connections stay. It finds the brokers' addresses, and keeps the topic. */
@@ -39,12 +39,12 @@ export class Canary {
 
   constructor(
     context: Context,
-    picture: Pick<Changing<Picture>, 'current'>,
+    snapshot: Pick<Changing<ClusterSnapshot>, 'current'>,
     brokers: readonly number[],
     hasBucket: () => boolean,
   ) {
     this.#context = context
-    this.#picture = picture
+    this.#snapshot = snapshot
     this.#brokers = brokers
     this.#hasBucket = hasBucket
     this.#control = this.#client()
@@ -94,7 +94,7 @@ export class Canary {
 
   /** A broker that has gone has its own finding. */
   #followBrokers(): void {
-    const { nodes, unreachable, isComplete } = this.#picture.current
+    const { nodes, unreachable, isComplete } = this.#snapshot.current
     const brokers = unreachable === null && isComplete ? nodes.flatMap((node) => node.brokers) : []
     const listed = brokers.filter(({ isListed }) => isListed).map(({ id }) => id)
     if (listed.join() === this.#listed.join()) return
@@ -140,7 +140,7 @@ export class Canary {
 
   /** The first group creates __consumer_offsets, and fixes its partitions and replicas. That is left to the users' groups. */
   get #hasGroups(): boolean {
-    return this.#picture.current.topics.has('__consumer_offsets')
+    return this.#snapshot.current.topics.has('__consumer_offsets')
   }
 
   /** `trouble` is why the topic could not be kept. */

@@ -7,8 +7,8 @@ import { KafkaError } from '../../common/protocol/errors.ts'
 import { counted } from '../../diagnosis/words.ts'
 import { type DeletePreview, deleteTopic, previewDelete, type Remark } from '../api/changes.ts'
 import { fields, handler, type Handler, Refusal, type Visit } from '../http/handler.ts'
-import type { Context, PictureSource } from '../parts.ts'
-import { readersOf, sizeOf, sumOf } from '../picture/totals.ts'
+import type { Context, SnapshotSource } from '../parts.ts'
+import { readersOf, sizeOf, sumOf } from '../snapshot/totals.ts'
 import { readSettings } from './settings.ts'
 import { basisOf, isKafkaError, NAME, outOfDate, readTopic, someOf, SOON } from './support.ts'
 import { fileRemarks, UNSEEN_GROUPS } from './topic-remarks.ts'
@@ -16,7 +16,7 @@ import { fileRemarks, UNSEEN_GROUPS } from './topic-remarks.ts'
 /** A topic counts as written to if it has a record of this age. */
 const RECENT_MS = 5 * 60_000
 
-export function deleteTopicHandlers({ settings, clock }: Context, picture: PictureSource): Handler[] {
+export function deleteTopicHandlers({ settings, clock }: Context, snapshot: SnapshotSource): Handler[] {
   return [
     handler(previewDelete, fields({ name: NAME }), async ({ name }, visit) => {
       const { topic, use } = await useOf(name, visit)
@@ -38,8 +38,8 @@ export function deleteTopicHandlers({ settings, clock }: Context, picture: Pictu
           'Producers have written to this topic in the last minutes. They will fail, or create it again if auto.create.topics.enable is on.'
         remarks.push({ level: 'danger', text })
       }
-      if (!picture.current.isComplete || !(await visit.sight()).isWhole) remarks.push(UNSEEN_GROUPS)
-      if (picture.current.topics.get(name)?.tiering)
+      if (!snapshot.current.isComplete || !(await visit.sight()).isWhole) remarks.push(UNSEEN_GROUPS)
+      if (snapshot.current.topics.get(name)?.tiering)
         remarks.push({
           level: 'danger',
           text: 'The topic is tiered. Its records in the bucket are deleted too. The size counts only the disks.',
@@ -61,7 +61,7 @@ export function deleteTopicHandlers({ settings, clock }: Context, picture: Pictu
       }
       visit.audit({ target, before, after: null })
       allChecked(await deleteTopics(visit.cluster(), [name]))
-      await picture.refresh()
+      await snapshot.refresh()
       return null
     }),
   ]
@@ -77,14 +77,14 @@ export function deleteTopicHandlers({ settings, clock }: Context, picture: Pictu
         `${name} cannot be deleted, because the brokers keep their own state in it.`,
       )
     // A group that has begun to read in the last seconds must count.
-    const [sight] = await Promise.all([visit.sight(), picture.refresh()])
-    const readers = [...picture.current.groups.values()].flatMap(({ id, offsets }) => {
+    const [sight] = await Promise.all([visit.sight(), snapshot.refresh()])
+    const readers = [...snapshot.current.groups.values()].flatMap(({ id, offsets }) => {
       const own = offsets.filter((offset) => offset.topic === name)
       if (own.length === 0 || !sight.group(id)) return []
       const members = new Set(own.flatMap(readersOf)).size
       return [{ id, members, lag: sumOf(own, ({ lag }) => lag) }]
     })
-    const partitions = picture.current.topics.get(name)?.partitions ?? []
+    const partitions = snapshot.current.topics.get(name)?.partitions ?? []
     const active = readers.flatMap(({ id, members }) => (members > 0 ? [id] : []))
     const use = {
       partitions: topic.partitions.length,

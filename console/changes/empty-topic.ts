@@ -6,18 +6,18 @@ import { allChecked } from '../../client/errors.ts'
 import { counted } from '../../diagnosis/words.ts'
 import { emptyTopic, previewEmpty, type Remark } from '../api/changes.ts'
 import { fields, handler, type Handler, Refusal } from '../http/handler.ts'
-import type { PictureSource } from '../parts.ts'
+import type { SnapshotSource } from '../parts.ts'
 import { visibleValues } from './settings.ts'
 import { listOf, NAME, OFFSET, outOfDate, readTopic, someOf, SOON, sum } from './support.ts'
 import { UNSEEN_GROUPS } from './topic-remarks.ts'
 
-export function emptyTopicHandlers(picture: PictureSource): Handler[] {
+export function emptyTopicHandlers(snapshot: SnapshotSource): Handler[] {
   return [
     handler(previewEmpty, fields({ name: NAME }), async ({ name }, visit) => {
-      await picture.refresh()
+      await snapshot.refresh()
       const { topic, starts, stableEnds: ends, ...all } = await stateOf(visit.cluster(), name)
       const sight = await visit.sight()
-      const { topics, groups, isComplete } = picture.current
+      const { topics, groups, isComplete } = snapshot.current
       const cleanup =
         (await visibleValues(visit.cluster(), name))('cleanup.policy') ?? topics.get(name)?.cleanup
       if (cleanup?.includes('delete') === false)
@@ -74,7 +74,7 @@ export function emptyTopicHandlers(picture: PictureSource): Handler[] {
         )
         const startOffsets = results.map((result) => (result.error ? null : result.lowWatermark))
         visit.audit({ target, before: { startOffsets: now.starts }, after: { startOffsets } })
-        await picture.refresh()
+        await snapshot.refresh()
         const failed = results.filter(({ error }) => error !== undefined)
         const error = failed[0]?.error
         if (error === undefined) return null

@@ -14,10 +14,10 @@ import {
   type ResetPreview,
   type ResetRow,
   type ResetTarget,
-  type ResetWish,
+  type ResetRequest,
 } from '../api/changes.ts'
 import { fields, handler, type Handler, Refusal, type Visit } from '../http/handler.ts'
-import type { PictureSource } from '../parts.ts'
+import type { SnapshotSource } from '../parts.ts'
 import { consumerGroupCalls, type GroupCalls, shareGroupCalls } from './group-calls.ts'
 import {
   ID,
@@ -42,21 +42,21 @@ const TARGET = {
     fields({ to: { const: 'shift' }, by: { ...OFFSET, minimum: Number.MIN_SAFE_INTEGER } }),
   ],
 }
-const WISH = fields({ group: GROUP, target: TARGET }, { topic: NAME, partitions: listOf(ID, 1) })
+const REQUEST = fields({ group: GROUP, target: TARGET }, { topic: NAME, partitions: listOf(ID, 1) })
 const OFFSETS = listOf(fields({ topic: NAME, partition: ID, from: orNull(OFFSET), to: OFFSET }), 1)
 
-export function groupHandlers(picture: PictureSource): Handler[] {
+export function groupHandlers(snapshot: SnapshotSource): Handler[] {
   const callsOf = (id: string, visit: Visit): GroupCalls =>
-    (picture.current.groups.get(id)?.isQueue ? shareGroupCalls : consumerGroupCalls)(visit.cluster(), id)
+    (snapshot.current.groups.get(id)?.isQueue ? shareGroupCalls : consumerGroupCalls)(visit.cluster(), id)
   return [
-    handler(previewReset, WISH, (wish, visit) => preview(callsOf(wish.group, visit), wish)),
+    handler(previewReset, REQUEST, (request, visit) => preview(callsOf(request.group, visit), request)),
 
     handler(resetOffsets, fields({ group: GROUP, offsets: OFFSETS }), async ({ group, offsets }, visit) => {
       const side = (key: 'from' | 'to'): object =>
         Object.fromEntries(offsets.map((one) => [partitionName(one), one[key]]))
       visit.audit({ target: `group ${group}`, before: side('from'), after: side('to') })
       await reset(callsOf(group, visit), offsets)
-      await picture.refresh()
+      await snapshot.refresh()
       return null
     }),
 
@@ -79,7 +79,7 @@ export function groupHandlers(picture: PictureSource): Handler[] {
           `A member of the group subscribes to ${topic}. Stop that consumer first. Nothing was changed.`,
         )
       if (error !== undefined) throw error
-      await picture.refresh()
+      await snapshot.refresh()
       return null
     }),
 
@@ -90,18 +90,18 @@ export function groupHandlers(picture: PictureSource): Handler[] {
       await refuseActive(calls)
       visit.audit({ target, before: Object.fromEntries(await committedOf(calls)), after: null })
       await admin.deleteGroup(calls.cluster, group, SOON)
-      await picture.refresh()
+      await snapshot.refresh()
       return null
     }),
   ]
 }
 
-async function preview(group: GroupCalls, wish: ResetWish): Promise<ResetPreview> {
-  const [{ cluster }, { target }] = [group, wish]
+async function preview(group: GroupCalls, request: ResetRequest): Promise<ResetPreview> {
+  const [{ cluster }, { target }] = [group, request]
   const members = await membersOf(group)
   const offsets = await group.offsets()
   const committed = new Map(offsets.map((one) => [partitionName(one), one.offset]))
-  const partitions = await scopeOf(cluster, wish, offsets)
+  const partitions = await scopeOf(cluster, request, offsets)
   const [starts, ends, found] = await Promise.all([
     offsetsAt(cluster, partitions, EARLIEST),
     offsetsAt(cluster, partitions, LATEST),
@@ -165,7 +165,7 @@ function wantedOffset(target: ResetTarget, { from, start, end, atTime }: Positio
 
 async function scopeOf(
   cluster: Cluster,
-  { group, topic, partitions }: ResetWish,
+  { group, topic, partitions }: ResetRequest,
   committed: readonly TopicPartition[],
 ): Promise<TopicPartition[]> {
   if (topic === undefined) {

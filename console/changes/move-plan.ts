@@ -2,7 +2,7 @@
 import { Counts, leastOf, type Move, movesOff, movesOnto, type Topics } from '../../common/replica-moves.ts'
 import { counted } from '../../diagnosis/words.ts'
 import type { Remark } from '../api/changes.ts'
-import type { MoveWish } from '../api/moves.ts'
+import type { MoveRequest } from '../api/moves.ts'
 import { Refusal } from '../http/handler.ts'
 import { someOf } from './support.ts'
 
@@ -20,15 +20,17 @@ export interface LayoutNode {
   readonly running: readonly number[]
 }
 
-export function planOf(layout: Layout, wish: MoveWish): { moves: Move[]; remarks: Remark[] } {
+export function planOf(layout: Layout, request: MoveRequest): { moves: Move[]; remarks: Remark[] } {
   const nodeOf = nodeFinder(layout.nodes)
   const onNodes = new Map([...layout.topics].map(([name, all]) => [name, all.map((ids) => ids.map(nodeOf))]))
-  const wanted = wish.of === 'node' ? leave(layout, onNodes, wish.node) : choose(layout, onNodes, wish)
+  const wanted =
+    request.of === 'node' ? leave(layout, onNodes, request.node) : choose(layout, onNodes, request)
   const moves = withBrokers(layout, wanted).filter(({ from, to }) => String(from) !== String(to))
-  if (wish.of !== 'node') return { moves, remarks: [] }
-  const staying = [...onNodes.values()].flat().filter((ids) => ids.includes(wish.node)).length - moves.length
+  if (request.of !== 'node') return { moves, remarks: [] }
+  const staying =
+    [...onNodes.values()].flat().filter((ids) => ids.includes(request.node)).length - moves.length
   const text =
-    `Node ${wish.node} keeps ${counted(staying, 'replica')}, because each other running node already has a replica of ` +
+    `Node ${request.node} keeps ${counted(staying, 'replica')}, because each other running node already has a replica of ` +
     `${staying === 1 ? 'that partition' : 'these partitions'}. Add a node first.`
   return { moves, remarks: staying === 0 ? [] : [{ level: 'warning', text }] }
 }
@@ -48,32 +50,36 @@ function leave(layout: Layout, topics: Layout['topics'], node: number): Wanted[]
   return movesOff(node, imageOf(topics), others).filter(({ to }) => !to.includes(node))
 }
 
-function choose(layout: Layout, topics: Layout['topics'], wish: Exclude<MoveWish, { of: 'node' }>): Wanted[] {
-  const { topic } = wish
+function choose(
+  layout: Layout,
+  topics: Layout['topics'],
+  request: Exclude<MoveRequest, { of: 'node' }>,
+): Wanted[] {
+  const { topic } = request
   const partitions = topics.get(topic)
   if (partitions === undefined) throw new Refusal('missing', `The cluster has no topic ${topic}.`)
-  const twice = wish.nodes.find((id, index) => wish.nodes.indexOf(id) < index)
+  const twice = request.nodes.find((id, index) => request.nodes.indexOf(id) < index)
   if (twice !== undefined)
     throw new Refusal(
       'invalid',
       `Node ${twice} is chosen twice. A node has one replica of a partition at most.`,
     )
-  const nodes = wish.nodes.map((id) => findNode(layout, id))
-  if (wish.of === 'partition') {
-    if (wish.partition >= partitions.length)
+  const nodes = request.nodes.map((id) => findNode(layout, id))
+  if (request.of === 'partition') {
+    if (request.partition >= partitions.length)
       throw new Refusal(
         'invalid',
-        `Topic ${topic} has no partition ${wish.partition}. Its partitions are 0 to ${partitions.length - 1}.`,
+        `Topic ${topic} has no partition ${request.partition}. Its partitions are 0 to ${partitions.length - 1}.`,
       )
-    return [{ topic, partition: wish.partition, to: wish.nodes }]
+    return [{ topic, partition: request.partition, to: request.nodes }]
   }
-  const most = wish.replicas ?? Math.max(...new Set(partitions.map(({ length }) => length)))
+  const most = request.replicas ?? Math.max(...new Set(partitions.map(({ length }) => length)))
   if (most > nodes.length)
     throw new Refusal(
       'invalid',
       `${most} replicas need ${most} nodes, and you chose ${nodes.length}. Choose more nodes, or fewer replicas.`,
     )
-  const placed = fit(partitions, nodes, wish.replicas)
+  const placed = fit(partitions, nodes, request.replicas)
   for (const { id, running } of nodes) {
     if (running.length === 0) continue
     for (const { partition, to } of movesOnto(id, imageOf(new Map([[topic, placed]])), nodes))

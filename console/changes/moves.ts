@@ -13,16 +13,16 @@ import {
   getMoves,
   type MovePlan,
   type MovesState,
-  type MoveWish,
+  type MoveRequest,
   planMoves,
   type RunningMove,
   setThrottle,
   startMoves,
 } from '../api/moves.ts'
 import { fields, handler, type Handler, Refusal, type Visit } from '../http/handler.ts'
-import type { Context, PictureSource } from '../parts.ts'
-import type { PartitionPicture, Picture } from '../picture/picture.ts'
-import { sizeOf } from '../picture/totals.ts'
+import type { Context, SnapshotSource } from '../parts.ts'
+import type { PartitionSnapshot, ClusterSnapshot } from '../snapshot/snapshot.ts'
+import { sizeOf } from '../snapshot/totals.ts'
 import { type LayoutNode, nodeFinder, planOf } from './move-plan.ts'
 import {
   basisOf,
@@ -42,7 +42,7 @@ import { readRate, type Throttle, throttleOf } from './throttle.ts'
 import { safetyRemarks } from './topic-remarks.ts'
 
 const NODES = { ...listOf(ID, 1), maxItems: 1000 }
-const WISH = {
+const REQUEST = {
   anyOf: [
     fields({ of: { const: 'node' }, node: ID }),
     fields({ of: { const: 'topic' }, topic: NAME, nodes: NODES }, { replicas: REPLICAS }),
@@ -53,26 +53,26 @@ const RATE = orNull({ ...OFFSET, minimum: 1024 })
 /** The preview warns if less of a node's disks would stay free. */
 const TIGHT_SHARE = 0.15
 
-export function moveHandlers({ clock }: Context, picture: PictureSource, throttle: Throttle): Handler[] {
+export function moveHandlers({ clock }: Context, snapshot: SnapshotSource, throttle: Throttle): Handler[] {
   let started: { by: string; atMs: number; partitions: number } | undefined
   /** The bytes to copy of each partition of `started`, unless its move was cancelled. */
   let sizes = new Map<string, number | null>()
   return [
-    handler(planMoves, fields({ wish: WISH }), async ({ wish }, visit) => {
-      const { plan, nodes } = await makePlan(picture.current, wish, visit)
+    handler(planMoves, fields({ wish: REQUEST }), async ({ wish }, visit) => {
+      const { plan, nodes } = await makePlan(snapshot.current, wish, visit)
       if (plan.moves.length === 0 || (await rateOf(visit, nodes)) === null) return plan
       const text =
         'The brokers already have a replication throttle. A throttle for this move replaces it, and is removed at the end.'
       return { ...plan, remarks: [...plan.remarks, { level: 'note' as const, text }] }
     }),
 
-    handler(startMoves, fields({ wish: WISH, basis: NAME, bytesPerSecond: RATE }), (input, visit) =>
+    handler(startMoves, fields({ wish: REQUEST, basis: NAME, bytesPerSecond: RATE }), (input, visit) =>
       throttle.inTurn(async () => {
         const { wish, basis, bytesPerSecond } = input
         const target = wish.of === 'node' ? `node ${wish.node}` : `topic ${wish.topic}`
         visit.audit({ target })
         const cluster = visit.cluster()
-        const { plan, nodes } = await makePlan(picture.current, wish, visit)
+        const { plan, nodes } = await makePlan(snapshot.current, wish, visit)
         const { moves } = plan
         if (plan.basis !== basis) throw outOfDate('The replicas or the running nodes have changed')
         if (moves.length === 0) throw new Refusal('invalid', 'This plan moves no replica.')
@@ -93,7 +93,7 @@ export function moveHandlers({ clock }: Context, picture: PictureSource, throttl
           )
           started = { by: visit.who, atMs: clock.now(), partitions: begun.size }
         }
-        await picture.refresh()
+        await snapshot.refresh()
         refuseFailed(results, 'have begun to move')
         return null
       }),
@@ -106,11 +106,11 @@ export function moveHandlers({ clock }: Context, picture: PictureSource, throttl
           'forbidden',
           'Your Kafka user may not list moves. That needs Describe on the cluster.',
         )
-      const topics = [...picture.current.topics.values()].filter(({ name }) => sight.topic(name))
+      const topics = [...snapshot.current.topics.values()].filter(({ name }) => sight.topic(name))
       const moves = topics.flatMap(({ name, partitions }) =>
         partitions.flatMap((one, index) => progressOf(name, index, one)),
       )
-      const rate = await rateOf(visit, nodesOf(picture.current), moves.length > 0)
+      const rate = await rateOf(visit, nodesOf(snapshot.current), moves.length > 0)
       const isOwn = sight.isWhole && moves.every((move) => sizes.has(partitionName(move)))
       return {
         moves,
@@ -148,7 +148,7 @@ export function moveHandlers({ clock }: Context, picture: PictureSource, throttl
           for (const result of results) if (!result.error) sizes.delete(partitionName(result))
           // If this fails, the throttle tries again by itself.
           await throttle.removeIfIdle().catch(() => {})
-          await picture.refresh()
+          await snapshot.refresh()
           refuseFailed(results, 'went back to their former replicas')
           return null
         }),
@@ -157,7 +157,7 @@ export function moveHandlers({ clock }: Context, picture: PictureSource, throttl
     handler(setThrottle, fields({ bytesPerSecond: RATE }), ({ bytesPerSecond }, visit) =>
       throttle.inTurn(async () => {
         const cluster = visit.cluster()
-        const nodes = nodesOf(picture.current, await cluster.metadata([], SOON))
+        const nodes = nodesOf(snapshot.current, await cluster.metadata([], SOON))
         const before = { bytesPerSecond: await rateOf(visit, nodes) }
         visit.audit({ target: 'replication throttle', before, after: { bytesPerSecond } })
         if (bytesPerSecond === null) return throttle.removeAll(cluster).then(() => null)
@@ -187,16 +187,16 @@ export function moveHandlers({ clock }: Context, picture: PictureSource, throttl
         error && error.error !== 'ELECTION_NOT_NEEDED' ? [error] : [],
       )
       if (errors.length > 0 && errors.length === results.length) throw errors[0]!
-      await picture.refresh()
+      await snapshot.refresh()
       return { elected: results.length - errors.length, failed: errors.length }
     }),
   ]
 }
 
-/** The replicas come from Kafka, as the visitor sees them now. Only their sizes come from the picture. */
+/** The replicas come from Kafka, as the visitor sees them now. Only their sizes come from the snapshot. */
 async function makePlan(
-  picture: Picture,
-  wish: MoveWish,
+  snapshot: ClusterSnapshot,
+  request: MoveRequest,
   visit: Visit,
 ): Promise<{ plan: MovePlan; nodes: LayoutNode[] }> {
   const cluster = visit.cluster()
@@ -206,9 +206,9 @@ async function makePlan(
       'busy',
       `Replicas of ${counted(moving, 'partition')} are still moving. Wait for that, or cancel it under Replica moves.`,
     )
-  if (wish.of !== 'node') await readTopic(cluster, wish.topic)
+  if (request.of !== 'node') await readTopic(cluster, request.topic)
   const metadata = await cluster.metadata(null, SOON)
-  const nodes = nodesOf(picture, metadata)
+  const nodes = nodesOf(snapshot, metadata)
   const topics = new Map(
     metadata.topics
       .map(({ name, partitions }) => [name!, partitions] as const)
@@ -217,7 +217,7 @@ async function makePlan(
   const replicas = new Map(
     [...topics].map(([name, all]) => [name, all.map(({ replicaNodes }) => replicaNodes)]),
   )
-  const planned = planOf({ nodes, topics: replicas }, wish)
+  const planned = planOf({ nodes, topics: replicas }, request)
   const remarks: Remark[] = [...planned.remarks]
 
   const offline = planned.moves.filter(({ topic, partition }) => topics.get(topic)![partition]!.leaderId < 0)
@@ -228,13 +228,13 @@ async function makePlan(
   const resized = planned.moves.find(({ from, to }) => from.length !== to.length)
   if (resized !== undefined)
     remarks.push(
-      ...safetyRemarks(resized.to.length, picture.topics.get(resized.topic)?.minInsyncReplicas ?? null),
+      ...safetyRemarks(resized.to.length, snapshot.topics.get(resized.topic)?.minInsyncReplicas ?? null),
     )
-  if (wish.of === 'node' && !(await visit.sight()).isWhole)
+  if (request.of === 'node' && !(await visit.sight()).isWhole)
     remarks.push({ level: 'warning', text: 'The plan has only the topics that you may describe.' })
 
   const size = ({ topic, partition }: Move): number | null => {
-    const known = picture.topics.get(topic)?.partitions[partition]
+    const known = snapshot.topics.get(topic)?.partitions[partition]
     return known ? sizeOf(known) : null
   }
   const nodeOf = nodeFinder(nodes)
@@ -245,16 +245,16 @@ async function makePlan(
     .sort(([a], [b]) => a - b)
     .map(([node, own]) => {
       const bytes = sum(own.map((one) => one.bytes))
-      return { node, bytes, freeBytes: checkRoom(picture, node, bytes, remarks) }
+      return { node, bytes, freeBytes: checkRoom(snapshot, node, bytes, remarks) }
     })
   const moves = planned.moves.map((move) => ({ ...move, bytes: times(size(move), newBrokers(move).length) }))
   return { plan: { moves, receivers, remarks, basis: basisOf(planned.moves) }, nodes }
 }
 
 /** Returns the node's free bytes. Throws if they are too few, and adds a remark if few would be left. */
-function checkRoom(picture: Picture, node: number, bytes: number, remarks: Remark[]): number | null {
+function checkRoom(snapshot: ClusterSnapshot, node: number, bytes: number, remarks: Remark[]): number | null {
   const disks =
-    picture.nodes.find(({ id }) => id === node)?.disks.filter(({ freeBytes }) => freeBytes !== null) ?? []
+    snapshot.nodes.find(({ id }) => id === node)?.disks.filter(({ freeBytes }) => freeBytes !== null) ?? []
   if (disks.length === 0) return null
   const free = sum(disks.map(({ freeBytes }) => freeBytes))
   const facts = `Node ${node} would get ${gib(bytes)} GiB, and has ${gib(free)} GiB free.`
@@ -264,10 +264,10 @@ function checkRoom(picture: Picture, node: number, bytes: number, remarks: Remar
   return free
 }
 
-/** The picture knows all brokers of each node, running or not. `metadata` says which of them run now. */
-function nodesOf(picture: Picture, metadata?: ClusterMetadata): LayoutNode[] {
+/** The snapshot knows all brokers of each node, running or not. `metadata` says which of them run now. */
+function nodesOf(snapshot: ClusterSnapshot, metadata?: ClusterMetadata): LayoutNode[] {
   const listed = metadata && new Set(metadata.brokers.map(({ nodeId }) => nodeId))
-  return picture.nodes.map(({ id, rack, brokers }) => ({
+  return snapshot.nodes.map(({ id, rack, brokers }) => ({
     id,
     rack,
     brokers: brokers.map((broker) => broker.id),
@@ -306,10 +306,10 @@ async function underWay(cluster: Cluster): Promise<Move[]> {
   )
 }
 
-function progressOf(topic: string, partition: number, picture: PartitionPicture): RunningMove[] {
-  const { move, replicas, inSync, bytes } = picture
+function progressOf(topic: string, partition: number, snapshot: PartitionSnapshot): RunningMove[] {
+  const { move, replicas, inSync, bytes } = snapshot
   if (move === null) return []
-  const size = sizeOf(picture)
+  const size = sizeOf(snapshot)
   const copied = move.adding.map((id) => (inSync.includes(id) ? size : (bytes[replicas.indexOf(id)] ?? 0)))
   return [
     {

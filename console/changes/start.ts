@@ -2,7 +2,7 @@
 import { describeClients } from '../../client/admin/clients.ts'
 import { listClients } from '../api/clients.ts'
 import { fields, handler } from '../http/handler.ts'
-import type { Context, PictureSource, Served } from '../parts.ts'
+import type { Context, SnapshotSource, Served } from '../parts.ts'
 import { accessHandlers } from './access.ts'
 import { allowedHandler } from './allowed.ts'
 import { deleteTopicHandlers } from './delete-topic.ts'
@@ -14,16 +14,16 @@ import { NAME, SOON } from './support.ts'
 import { Throttle } from './throttle.ts'
 import { topicHandlers } from './topics.ts'
 
-export function startChanges(context: Context, picture: PictureSource): Served {
+export function startChanges(context: Context, snapshot: SnapshotSource): Served {
   const throttle = new Throttle(context)
   return {
     handlers: [
-      ...topicHandlers(context, picture),
-      ...deleteTopicHandlers(context, picture),
-      ...emptyTopicHandlers(picture),
-      ...groupHandlers(picture),
+      ...topicHandlers(context, snapshot),
+      ...deleteTopicHandlers(context, snapshot),
+      ...emptyTopicHandlers(snapshot),
+      ...groupHandlers(snapshot),
       ...settingsHandlers(),
-      ...moveHandlers(context, picture, throttle),
+      ...moveHandlers(context, snapshot, throttle),
       ...accessHandlers(context),
       allowedHandler,
       handler(listClients, fields({}, { topic: NAME }), ({ topic }, visit) =>

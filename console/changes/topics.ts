@@ -21,7 +21,7 @@ import {
   type TopicChange,
 } from '../api/changes.ts'
 import { fields, handler, type Handler, Refusal } from '../http/handler.ts'
-import type { Context, PictureSource } from '../parts.ts'
+import type { Context, SnapshotSource } from '../parts.ts'
 import { readSettings, type Settings, withDefaultRetention } from './settings.ts'
 import { basisOf, ID, listOf, NAME, orNull, outOfDate, readTopic, REPLICAS, SOON, sum } from './support.ts'
 import {
@@ -43,7 +43,7 @@ const CHANGE = { name: NAME, settings: listOf(fields({ name: NAME, value: orNull
 const MIN_INSYNC = 'min.insync.replicas'
 const HIDDEN = '(hidden)'
 
-export function topicHandlers(context: Context, picture: PictureSource): Handler[] {
+export function topicHandlers(context: Context, snapshot: SnapshotSource): Handler[] {
   return [
     handler(previewCreate, NEW_TOPIC, (topic, visit) => checkNew(visit.cluster(), topic)),
 
@@ -57,7 +57,7 @@ export function topicHandlers(context: Context, picture: PictureSource): Handler
       allChecked(
         await createTopics(visit.cluster(), [{ name, partitions, replicationFactor: replicas, configs }]),
       )
-      await picture.refresh()
+      await snapshot.refresh()
       return null
     }),
 
@@ -90,7 +90,7 @@ export function topicHandlers(context: Context, picture: PictureSource): Handler
             )
           if (error !== undefined) throw error
         }
-        await picture.refresh()
+        await snapshot.refresh()
         return null
       },
     ),

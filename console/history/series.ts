@@ -1,7 +1,7 @@
-/** Which series the history has, and their values in a picture. */
+/** Which series the history has, and their values in a snapshot. */
 import type { Series } from '../api/cluster.ts'
-import type { GroupPicture, Picture, TopicPicture } from '../picture/picture.ts'
-import { lagsByTopic, ratesOf, sizeOf, sumOf } from '../picture/totals.ts'
+import type { GroupSnapshot, ClusterSnapshot, TopicSnapshot } from '../snapshot/snapshot.ts'
+import { lagsByTopic, ratesOf, sizeOf, sumOf } from '../snapshot/totals.ts'
 
 export type Sample = readonly [key: string, value: number]
 
@@ -39,12 +39,12 @@ export class Sampler {
   }
 
   /** The cluster and its nodes come first. If there are too many series, the largest topics and lags follow in turns. */
-  samplesOf(picture: Picture, more: readonly Sample[] = []): Sample[] {
-    if (picture.unreachable !== null || !picture.isComplete) return []
-    const { topics, groups } = picture
-    const samples = [...ofCluster(picture), ...ofNodes(picture), ...more]
+  samplesOf(snapshot: ClusterSnapshot, more: readonly Sample[] = []): Sample[] {
+    if (snapshot.unreachable !== null || !snapshot.isComplete) return []
+    const { topics, groups } = snapshot
+    const samples = [...ofCluster(snapshot), ...ofNodes(snapshot), ...more]
     this.#samplesToChoice -= 1
-    if (this.#samplesToChoice <= 0) this.#choose(picture, Math.floor((this.#maxSeries - samples.length) / 2))
+    if (this.#samplesToChoice <= 0) this.#choose(snapshot, Math.floor((this.#maxSeries - samples.length) / 2))
     for (const { group, topic, keys } of this.#chosen) {
       const values = group === undefined ? ofTopic(topics.get(topic)) : ofGroup(groups.get(group), topic)
       if (values !== undefined) samples.push([keys[0]!, values[0] ?? NaN], [keys[1]!, values[1] ?? NaN])
@@ -52,7 +52,7 @@ export class Sampler {
     return samples
   }
 
-  #choose({ topics, groups }: Picture, pairs: number): void {
+  #choose({ topics, groups }: ClusterSnapshot, pairs: number): void {
     const former = this.#peaks
     const peaks = new Map(
       Array.from(groups.values(), ({ id, lag }) => [
@@ -91,11 +91,11 @@ function pairOf(topic: string, group?: string): Pair {
   return { topic, group, keys }
 }
 
-function ofTopic(topic: TopicPicture | undefined): Values {
+function ofTopic(topic: TopicSnapshot | undefined): Values {
   return topic && [sumOf(topic.partitions, ({ recordsRate }) => recordsRate), sumOf(topic.partitions, sizeOf)]
 }
 
-function ofGroup(group: GroupPicture | undefined, topic: string): Values {
+function ofGroup(group: GroupSnapshot | undefined, topic: string): Values {
   if (group?.error !== null) return undefined
   // Most groups read one topic. A map for each of them in each sample keeps the garbage collector busy.
   const hasOnlyThis = group.offsets.length > 0 && group.offsets.every((offset) => offset.topic === topic)
@@ -107,7 +107,7 @@ function sample(series: Series, value: number | null): Sample {
   return [keyOf(series), value ?? NaN]
 }
 
-function ofCluster({ topics, groups }: Picture): Sample[] {
+function ofCluster({ topics, groups }: ClusterSnapshot): Sample[] {
   const { recordsRate, bytesRate } = ratesOf(topics.values())
   return [
     sample({ of: 'cluster', what: 'recordsRate' }, recordsRate),
@@ -116,7 +116,7 @@ function ofCluster({ topics, groups }: Picture): Sample[] {
   ]
 }
 
-function ofNodes({ nodes }: Picture): Sample[] {
+function ofNodes({ nodes }: ClusterSnapshot): Sample[] {
   return nodes
     .filter(({ brokers }) => brokers.some(({ isListed, silence }) => isListed && silence === null))
     .flatMap(({ id, disks }) => [

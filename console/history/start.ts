@@ -1,8 +1,8 @@
-/** Samples the picture every five seconds. */
+/** Samples the snapshot every five seconds. */
 import { repeat } from '../../common/runtime/repeat.ts'
 import type { History } from '../api/cluster.ts'
 import type { Changing, Context, Part } from '../parts.ts'
-import type { Picture } from '../picture/picture.ts'
+import type { ClusterSnapshot } from '../snapshot/snapshot.ts'
 import { SLOT_MS } from './recent.ts'
 import { type Sample, Sampler } from './series.ts'
 import { HistoryStore, type Line, MAX_SERIES } from './store.ts'
@@ -16,14 +16,14 @@ const INTO_SLOT_MS = 50
 
 export function startHistory(
   context: Context,
-  picture: Changing<Picture>,
+  snapshot: Changing<ClusterSnapshot>,
   more?: () => Sample[],
 ): HistorySource {
   const store = new HistoryStore(context, context.settings.stateFolder)
   const sampler = new Sampler(MAX_SERIES)
   const untilNextSlotMs = (): number => SLOT_MS - (context.clock.now() % SLOT_MS) + INTO_SLOT_MS
   const stop = repeat(context.clock, untilNextSlotMs, () =>
-    store.add(sampler.samplesOf(picture.current, more?.())),
+    store.add(sampler.samplesOf(snapshot.current, more?.())),
   )
   return {
     read: (lines, spanMs) => store.read(lines, spanMs),

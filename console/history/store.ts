@@ -4,7 +4,7 @@ import path from 'node:path'
 
 import type { History } from '../api/cluster.ts'
 import type { Context } from '../parts.ts'
-import { within } from '../picture/rhythm.ts'
+import { within } from '../snapshot/rhythm.ts'
 import { MinutesThread } from './minutes-thread.ts'
 import type { Asked } from './minutes.ts'
 import { meanOf, Recent, SLOT_MS, SLOTS_IN_MINUTE } from './recent.ts'

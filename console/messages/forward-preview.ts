@@ -4,7 +4,7 @@ import { counted } from '../../diagnosis/words.ts'
 import type { Remark } from '../api/changes.ts'
 import {
   type ForwardPreview,
-  type ForwardWish,
+  type ForwardRequest,
   MAX_FORWARDED,
   type Position,
   type Search,
@@ -20,7 +20,7 @@ import { findTopic, notAllowed } from './topic.ts'
 export async function previewOf(
   cluster: Cluster,
   read: Read,
-  { source, ...destination }: ForwardWish,
+  { source, ...destination }: ForwardRequest,
 ): Promise<ForwardPreview> {
   const [{ topic }, { target }] = [source, destination]
   await checkTarget(cluster, { ...destination, topic, positions: [] })

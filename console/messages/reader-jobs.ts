@@ -6,10 +6,10 @@ import { ReaderProcess } from './reader-process.ts'
 import { registryAccessOf } from './registry.ts'
 import { Slots } from './slots.ts'
 
-export type Surroundings = Pick<Context, 'clock' | 'logger'> & Partial<Pick<Context, 'settings' | 'secrets'>>
+export type ReaderContext = Pick<Context, 'clock' | 'logger'> & Partial<Pick<Context, 'settings' | 'secrets'>>
 
 export class ReaderJobs {
-  readonly #around: Surroundings
+  readonly #around: ReaderContext
   readonly #bounds: Bounds
   readonly #slots = slotsByKind()
   #process: ReaderProcess | undefined
@@ -18,7 +18,7 @@ export class ReaderJobs {
   #cancelCooling = (): void => {}
   #isStopped = false
 
-  constructor(around: Surroundings, bounds: Bounds) {
+  constructor(around: ReaderContext, bounds: Bounds) {
     this.#around = around
     this.#bounds = bounds
   }
@@ -126,3 +126,6 @@ function slotsByKind(): Record<keyof Jobs, readonly Slots[]> {
 function stopping(): Refusal {
   return new Refusal('busy', 'The console is stopping. Try again in a moment.')
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type ReaderContext as Surroundings }

@@ -16,10 +16,10 @@ import type { Served } from '../parts.ts'
 import { downloadOf } from './download.ts'
 import { INPUTS } from './inputs.ts'
 import { BOUNDS, type Bounds, onlyItem, type Read } from './jobs.ts'
-import { ReaderJobs, type Surroundings } from './reader-jobs.ts'
+import { ReaderJobs, type ReaderContext } from './reader-jobs.ts'
 import { subjectHandlers } from './subjects.ts'
 
-export function startMessages(context: Surroundings, bounds: Bounds = BOUNDS): Served {
+export function startMessages(context: ReaderContext, bounds: Bounds = BOUNDS): Served {
   const jobs = new ReaderJobs(context, bounds)
   const readAs =
     (visit: Visit): Read =>

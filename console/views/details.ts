@@ -2,13 +2,13 @@
 import { shortened } from '../../common/protocol/errors.ts'
 import type { GroupDetail, PartitionRow, TopicDetail } from '../api/cluster.ts'
 import { Refusal, type Sight } from '../http/handler.ts'
-import type { PartitionPicture, Picture } from '../picture/picture.ts'
-import { lagsByTopic, readersOf, sizeOf, sumOf } from '../picture/totals.ts'
+import type { PartitionSnapshot, ClusterSnapshot } from '../snapshot/snapshot.ts'
+import { lagsByTopic, readersOf, sizeOf, sumOf } from '../snapshot/totals.ts'
 import { groupRow, rounded, type View } from './view.ts'
 
-export function topicDetail(name: string, picture: Picture, view: View, sight: Sight): TopicDetail {
-  const [topic, row] = [picture.topics.get(name), view.topics.get(name)]
-  if (topic === undefined || row === undefined) throw missing('topic', name, picture, sight)
+export function topicDetail(name: string, snapshot: ClusterSnapshot, view: View, sight: Sight): TopicDetail {
+  const [topic, row] = [snapshot.topics.get(name), view.topics.get(name)]
+  if (topic === undefined || row === undefined) throw missing('topic', name, snapshot, sight)
   return {
     topic: row,
     minInsyncReplicas: topic.minInsyncReplicas,
@@ -18,15 +18,15 @@ export function topicDetail(name: string, picture: Picture, view: View, sight: S
     partitions: topic.partitions.map((partition, index) =>
       partitionRow(partition, index, sight.cluster ? sizeOf(partition) : null),
     ),
-    groups: [...picture.groups.values()]
+    groups: [...snapshot.groups.values()]
       .filter((group) => lagsByTopic(group).has(name) && sight.group(group.id))
       .map((group) => groupRow(group, (other) => other === name)),
   }
 }
 
-export function groupDetail(id: string, picture: Picture, sight: Sight): GroupDetail {
-  const group = picture.groups.get(id)
-  if (group === undefined || !sight.group(id)) throw missing('group', id, picture, sight)
+export function groupDetail(id: string, snapshot: ClusterSnapshot, sight: Sight): GroupDetail {
+  const group = snapshot.groups.get(id)
+  if (group === undefined || !sight.group(id)) throw missing('group', id, snapshot, sight)
   const offsets = group.offsets.filter(({ topic }) => sight.topic(topic))
   const byMember = Map.groupBy(
     offsets.flatMap((offset) => readersOf(offset).map((member) => ({ member, lag: offset.lag }))),
@@ -54,7 +54,7 @@ export function groupDetail(id: string, picture: Picture, sight: Sight): GroupDe
         workers,
         queue,
       }) => {
-        const end = picture.topics.get(topic)?.partitions[partition]?.end ?? null
+        const end = snapshot.topics.get(topic)?.partitions[partition]?.end ?? null
         const deleted = startBefore === undefined ? 0 : startBefore - committed!
         const outside = { ...(deleted > 0 && { deleted }), ...(beyond > 0 && { beyond }) }
         const shared = group.isQueue && {
@@ -74,12 +74,12 @@ export function groupDetail(id: string, picture: Picture, sight: Sight): GroupDe
 /** The size of each row is that of this broker's replica. */
 export function brokerDetail(
   id: number,
-  picture: Picture,
+  snapshot: ClusterSnapshot,
   sight: Sight,
 ): (PartitionRow & { topic: string })[] {
-  if (!picture.nodes.some(({ brokers }) => brokers.some((broker) => broker.id === id)))
-    throw missing('broker', String(id), picture, { isWhole: true })
-  return [...picture.topics.values()]
+  if (!snapshot.nodes.some(({ brokers }) => brokers.some((broker) => broker.id === id)))
+    throw missing('broker', String(id), snapshot, { isWhole: true })
+  return [...snapshot.topics.values()]
     .filter(({ name }) => sight.topic(name))
     .flatMap(({ name: topic, partitions }) =>
       partitions.flatMap((partition, index) => {
@@ -93,7 +93,7 @@ export function brokerDetail(
     )
 }
 
-function partitionRow(partition: PartitionPicture, index: number, bytes: number | null): PartitionRow {
+function partitionRow(partition: PartitionSnapshot, index: number, bytes: number | null): PartitionRow {
   const { leader, replicas, inSync, start, end, recordsRate, error } = partition
   return {
     partition: index,
@@ -108,11 +108,16 @@ function partitionRow(partition: PartitionPicture, index: number, bytes: number 
   }
 }
 
-function missing(kind: string, name: string, picture: Picture, { isWhole }: Pick<Sight, 'isWhole'>): Refusal {
-  if (!picture.isComplete)
+function missing(
+  kind: string,
+  name: string,
+  snapshot: ClusterSnapshot,
+  { isWhole }: Pick<Sight, 'isWhole'>,
+): Refusal {
+  if (!snapshot.isComplete)
     return new Refusal(
       'busy',
-      `The console has not read the cluster yet. ${picture.unreachable ?? 'Try again in a moment.'}`,
+      `The console has not read the cluster yet. ${snapshot.unreachable ?? 'Try again in a moment.'}`,
     )
   return new Refusal(
     'missing',

@@ -1,7 +1,7 @@
 /** What a visitor may read of the findings. */
 import type { Finding } from '../../diagnosis/finding.ts'
 import type { Sight } from '../http/handler.ts'
-import { cureIn, say } from '../../diagnosis/steps.ts'
+import { fixIn, say } from '../../diagnosis/steps.ts'
 
 const HIDDEN = 'This text names topics or groups that you may not describe.'
 /** A finding writes a plain name unchanged. It may quote or shorten any other name, so a search could miss that name. */
@@ -35,7 +35,7 @@ export function visibleFinding(finding: Finding, sight: Sight): Finding | undefi
     problem: isSafe(finding.problem) ? finding.problem : where === '' ? words : `${words}: ${where}`,
     cause: orHidden(finding.cause),
     why: orHidden(finding.why),
-    ...(isSafe(finding.command) ? cureIn(finding) : say('Ask an administrator of the cluster.')),
+    ...(isSafe(finding.command) ? fixIn(finding) : say('Ask an administrator of the cluster.')),
     ...(about !== undefined && (visible.includes(about) || isSafe(about)) && { about }),
     names,
   }

@@ -3,18 +3,18 @@ import type { Series } from '../api/cluster.ts'
 import { keyOf } from '../history/series.ts'
 import type { Line } from '../history/store.ts'
 import type { Sight } from '../http/handler.ts'
-import type { GroupPicture, Picture } from '../picture/picture.ts'
-import { lagsByTopic } from '../picture/totals.ts'
+import type { GroupSnapshot, ClusterSnapshot } from '../snapshot/snapshot.ts'
+import { lagsByTopic } from '../snapshot/totals.ts'
 
-export function lineOf(series: Series, picture: Picture, sight: Sight): Line {
+export function lineOf(series: Series, snapshot: ClusterSnapshot, sight: Sight): Line {
   return {
-    keys: partsOf(series, picture, sight).map(keyOf),
+    keys: partsOf(series, snapshot, sight).map(keyOf),
     combine: series.what === 'lagSeconds' ? 'max' : 'sum',
   }
 }
 
-function partsOf(series: Series, { topics, groups }: Picture, sight: Sight): Series[] {
-  const topicsOf = (group: GroupPicture | undefined): string[] =>
+function partsOf(series: Series, { topics, groups }: ClusterSnapshot, sight: Sight): Series[] {
+  const topicsOf = (group: GroupSnapshot | undefined): string[] =>
     group !== undefined && sight.group(group.id)
       ? [...lagsByTopic(group).keys()].filter((topic) => sight.topic(topic))
       : []

@@ -2,7 +2,7 @@
 import type { Clock } from '../../common/runtime/clock.ts'
 import type { Columns, GroupRow, LiveItem, TableChange, TopicRow } from '../api/cluster.ts'
 import type { Changing } from '../parts.ts'
-import { remembered } from '../picture/totals.ts'
+import { remembered } from '../snapshot/totals.ts'
 import type { View } from './view.ts'
 
 const QUIET_FOR_MS = 4000

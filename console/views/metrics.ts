@@ -1,13 +1,13 @@
-/** The picture for Prometheus. Names that kafka_exporter has mean the same here. */
+/** The snapshot for Prometheus. Names that kafka_exporter has mean the same here. */
 import type { Finding } from '../../diagnosis/finding.ts'
 import { MANY_GROUPS } from '../../diagnosis/group-problems.ts'
-import type { GroupPicture, Picture } from '../picture/picture.ts'
-import { lagsByTopic, sumOf } from '../picture/totals.ts'
+import type { GroupSnapshot, ClusterSnapshot } from '../snapshot/snapshot.ts'
+import { lagsByTopic, sumOf } from '../snapshot/totals.ts'
 import type { MirrorStatus } from '../../common/mirror.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { mirroredTopics } from '../../diagnosis/mirror-problems.ts'
 
-export const PICTURE_METRICS = {
+export const SNAPSHOT_METRICS = {
   kafka_consumergroup_lag: 'Records in a partition that the group has not committed yet.',
   kafka_consumergroup_current_offset: 'Offset that the group has committed in a partition.',
   kafka_consumergroup_lag_seconds:
@@ -29,7 +29,7 @@ export const PICTURE_METRICS = {
     'Number of series about groups that the console leaves out, because it has over 10,000. The largest lags stay.',
 } as const
 
-type Name = keyof typeof PICTURE_METRICS
+type Name = keyof typeof SNAPSHOT_METRICS
 
 /** Share groups have their own names, so that they change no chart and no rule for consumer groups. */
 const OF_CONSUMERS = {
@@ -56,10 +56,10 @@ const MAX_SERIES = 10_000
 const MAX_MIRRORED_TOPICS = 1_000
 
 /** What is out of date is left out, so that a dashboard shows a gap and no flat line. */
-export function metricsOf(picture: Picture, maxSeries = MAX_SERIES): string {
-  const isFresh = picture.unreachable === null
+export function metricsOf(snapshot: ClusterSnapshot, maxSeries = MAX_SERIES): string {
+  const isFresh = snapshot.unreachable === null
   const lines = Object.fromEntries(
-    Object.keys(PICTURE_METRICS).map((name) => [name, [] as string[]]),
+    Object.keys(SNAPSHOT_METRICS).map((name) => [name, [] as string[]]),
   ) as Record<Name, string[]>
   let [room, omitted] = [maxSeries - 1, 0]
   const add = (labels: () => string, values: readonly (readonly [Name, number])[]): void => {
@@ -68,10 +68,10 @@ export function metricsOf(picture: Picture, maxSeries = MAX_SERIES): string {
     for (const [name, value] of values) lines[name].push(`${name}{${text}} ${value}`)
     room -= values.length
   }
-  for (const { id, isAway } of (isFresh && picture.quorum?.voters) || [])
+  for (const { id, isAway } of (isFresh && snapshot.quorum?.voters) || [])
     add(() => `member="${id}"`, [['kafka_quorum_member_up', isAway ? 0 : 1]])
 
-  const groups = [...picture.groups.values()].filter(({ error }) => isFresh && error === null).sort(byLag)
+  const groups = [...snapshot.groups.values()].filter(({ error }) => isFresh && error === null).sort(byLag)
   // Each group's own series come before any partition, but they leave half of the room.
   const forPartitions = Math.floor(room / 2)
   room -= forPartitions
@@ -107,7 +107,7 @@ export function metricsOf(picture: Picture, maxSeries = MAX_SERIES): string {
     )
 
   lines.kafka_console_omitted_series.push(`kafka_console_omitted_series ${omitted}`)
-  return Object.entries(PICTURE_METRICS)
+  return Object.entries(SNAPSHOT_METRICS)
     .map(
       ([name, help]) =>
         `# HELP ${name} ${help}\n# TYPE ${name} ${name.endsWith('_total') ? 'counter' : 'gauge'}\n${lines[name as Name].map((line) => `${line}\n`).join('')}`,
@@ -169,7 +169,7 @@ function byLag(a: { readonly lag: number | null }, b: { readonly lag: number | n
   return (b.lag ?? 0) - (a.lag ?? 0)
 }
 
-function namesFor({ isQueue }: GroupPicture): typeof OF_CONSUMERS | typeof OF_QUEUES {
+function namesFor({ isQueue }: GroupSnapshot): typeof OF_CONSUMERS | typeof OF_QUEUES {
   return isQueue ? OF_QUEUES : OF_CONSUMERS
 }
 
@@ -180,3 +180,6 @@ function labelsOf(label: string, group: string, topic?: string): string {
 function escaped(label: string): string {
   return label.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { SNAPSHOT_METRICS as PICTURE_METRICS }

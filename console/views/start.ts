@@ -4,8 +4,8 @@ import { getBroker, getGroup, getHistory, getTopic, live, LOAD_SERIES } from '..
 import { startHistory } from '../history/start.ts'
 import { fields, handler, type Sight, WHOLE_SIGHT } from '../http/handler.ts'
 import type { Changing, Context, Served, Watch } from '../parts.ts'
-import type { Picture } from '../picture/picture.ts'
-import { remembered } from '../picture/totals.ts'
+import type { ClusterSnapshot } from '../snapshot/snapshot.ts'
+import { remembered } from '../snapshot/totals.ts'
 import { brokerDetail, groupDetail, topicDetail } from './details.ts'
 import { lineOf } from './lines.ts'
 import { liveItems } from './live.ts'
@@ -31,37 +31,37 @@ const SERIES = {
 
 export function startViews(
   context: Context,
-  picture: Changing<Picture>,
+  snapshot: Changing<ClusterSnapshot>,
   watch: Changing<readonly Finding[]>,
   bucket?: Watch['bucket'],
   moreSamples?: () => Sample[],
 ): Served {
-  const history = startHistory(context, picture, moreSamples)
+  const history = startHistory(context, snapshot, moreSamples)
   const stopped = new AbortController()
   const viewerOf = remembered((sight: Sight) => new Viewer(sight))
   const viewOf = (sight: Sight): View =>
-    viewerOf(sight.isWhole ? WHOLE_SIGHT : sight).view(picture.current, watch.current, bucket?.())
+    viewerOf(sight.isWhole ? WHOLE_SIGHT : sight).view(snapshot.current, watch.current, bucket?.())
   return {
     handlers: [
       handler(live, fields(), (_, visit) =>
         liveItems({
           clock: context.clock,
-          sources: [picture, watch],
+          sources: [snapshot, watch],
           signal: AbortSignal.any([visit.signal, stopped.signal]),
           view: async () => viewOf(await visit.sight()),
         }),
       ),
       handler(getTopic, fields({ name: TEXT }), async ({ name }, visit) => {
         const sight = await visit.sight()
-        return topicDetail(name, picture.current, viewOf(sight), sight)
+        return topicDetail(name, snapshot.current, viewOf(sight), sight)
       }),
       handler(getGroup, fields({ id: TEXT }), async ({ id }, visit) => {
         const sight = await visit.sight()
-        return groupDetail(id, picture.current, sight)
+        return groupDetail(id, snapshot.current, sight)
       }),
       handler(getBroker, fields({ id: ID }), async ({ id }, visit) => {
         const sight = await visit.sight()
-        return brokerDetail(id, picture.current, sight)
+        return brokerDetail(id, snapshot.current, sight)
       }),
       handler(
         getHistory,
@@ -72,13 +72,13 @@ export function startViews(
         async ({ series, spanMs }, visit) => {
           const sight = await visit.sight()
           return history.read(
-            series.map((one) => lineOf(one, picture.current, sight)),
+            series.map((one) => lineOf(one, snapshot.current, sight)),
             spanMs,
           )
         },
       ),
     ],
-    metrics: () => metricsOf(picture.current) + groupProblemMetrics(watch.current),
+    metrics: () => metricsOf(snapshot.current) + groupProblemMetrics(watch.current),
     stop() {
       stopped.abort()
       return history.stop()

@@ -3,9 +3,9 @@ import type { BucketStatus } from '../../diagnosis/bucket-problems.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import type { BrokerRow, GroupRow, NodeRow, Overview, TopicRow } from '../api/cluster.ts'
 import type { Sight } from '../http/handler.ts'
-import type { GroupPicture, Picture, TopicPicture } from '../picture/picture.ts'
-import { sameMapOr, sameOr } from '../picture/sharing.ts'
-import { lagsByTopic, maxOf, ratesOf, sumOf, type TopicTotals, totalsOf } from '../picture/totals.ts'
+import type { GroupSnapshot, ClusterSnapshot, TopicSnapshot } from '../snapshot/snapshot.ts'
+import { sameMapOr, sameOr } from '../snapshot/sharing.ts'
+import { lagsByTopic, maxOf, ratesOf, sumOf, type TopicTotals, totalsOf } from '../snapshot/totals.ts'
 import { visibleFindings } from './findings.ts'
 
 /** A row, a table and the overview stay the same object while they do not change. */
@@ -31,35 +31,35 @@ const WITHOUT_CLUSTER =
 
 export class Viewer {
   readonly #sight: Sight
-  #last: { picture: Picture; findings: readonly Finding[]; sums: Sums; view: View } | undefined
+  #last: { picture: ClusterSnapshot; findings: readonly Finding[]; sums: Sums; view: View } | undefined
 
   constructor(sight: Sight) {
     this.#sight = sight
   }
 
-  view(picture: Picture, findings: readonly Finding[], status?: BucketStatus): View {
+  view(snapshot: ClusterSnapshot, findings: readonly Finding[], status?: BucketStatus): View {
     const last = this.#last
     const shown = last?.view.overview.bucket
     const bucket =
       status && this.#sight.cluster
         ? sameOr(shown, { behindSeconds: status.behindSeconds, storedBytes: status.storedBytes })
         : undefined
-    if (last?.picture === picture && last.findings === findings && bucket === shown) return last.view
-    const hasSameTopics = last?.picture.topics === picture.topics
-    const sums = hasSameTopics ? last.sums : sumsOf(this.#visible(picture), this.#sight)
+    if (last?.picture === snapshot && last.findings === findings && bucket === shown) return last.view
+    const hasSameTopics = last?.picture.topics === snapshot.topics
+    const sums = hasSameTopics ? last.sums : sumsOf(this.#visible(snapshot), this.#sight)
     const { topics, groups } =
-      hasSameTopics && last.picture.groups === picture.groups ? last.view : this.#tables(picture)
-    const overview = { ...this.#overview(picture, sums, groups, findings), ...(bucket && { bucket }) }
+      hasSameTopics && last.picture.groups === snapshot.groups ? last.view : this.#tables(snapshot)
+    const overview = { ...this.#overview(snapshot, sums, groups, findings), ...(bucket && { bucket }) }
     const view = { topics, groups, overview }
-    this.#last = { picture, findings, sums, view }
+    this.#last = { picture: snapshot, findings, sums, view }
     return view
   }
 
-  #visible({ topics }: Picture): TopicPicture[] {
+  #visible({ topics }: ClusterSnapshot): TopicSnapshot[] {
     return [...topics.values()].filter(({ name }) => this.#sight.topic(name))
   }
 
-  #tables(picture: Picture): Omit<View, 'overview'> {
+  #tables(snapshot: ClusterSnapshot): Omit<View, 'overview'> {
     const sight = this.#sight
     const former = this.#last?.view ?? {
       topics: new Map<string, TopicRow>(),
@@ -67,7 +67,7 @@ export class Viewer {
     }
     const groups = new Map<string, GroupRow>()
     const lags = new Map<string, (number | null)[]>()
-    for (const group of picture.groups.values()) {
+    for (const group of snapshot.groups.values()) {
       if (!sight.group(group.id)) continue
       groups.set(
         group.id,
@@ -80,7 +80,7 @@ export class Viewer {
         if (lags.get(topic)?.push(lag) === undefined) lags.set(topic, [lag])
     }
     const topics = new Map(
-      this.#visible(picture).map((topic) => [
+      this.#visible(snapshot).map((topic) => [
         topic.name,
         sameOr(former.topics.get(topic.name), topicRow(topic, lags.get(topic.name) ?? [], sight)),
       ]),
@@ -89,26 +89,26 @@ export class Viewer {
   }
 
   #overview(
-    picture: Picture,
+    snapshot: ClusterSnapshot,
     { loads, ...sums }: Sums,
     groups: View['groups'],
     findings: readonly Finding[],
   ): Overview {
     const sight = this.#sight
     return {
-      clusterId: picture.clusterId,
-      seenMs: picture.seenMs,
-      unreachable: picture.unreachable,
-      isComplete: picture.isComplete,
-      controller: picture.controller,
+      clusterId: snapshot.clusterId,
+      seenMs: snapshot.seenMs,
+      unreachable: snapshot.unreachable,
+      isComplete: snapshot.isComplete,
+      controller: snapshot.controller,
       ...sums,
-      ...((!picture.isComplete || picture.unreachable !== null) && { recordsRate: null, bytesRate: null }),
-      lag: sumOf(groups.values(), ({ lag }) => lag) ?? (picture.isComplete ? 0 : null),
-      nodes: picture.nodes.map(({ id, address, rack, brokers, disks }) => ({
+      ...((!snapshot.isComplete || snapshot.unreachable !== null) && { recordsRate: null, bytesRate: null }),
+      lag: sumOf(groups.values(), ({ lag }) => lag) ?? (snapshot.isComplete ? 0 : null),
+      nodes: snapshot.nodes.map(({ id, address, rack, brokers, disks }) => ({
         id,
         address,
         rack,
-        quorum: sight.cluster ? roleIn(picture.quorum, id) : null,
+        quorum: sight.cluster ? roleIn(snapshot.quorum, id) : null,
         brokers: brokers.map(({ id: broker, port, isListed, silence }) => ({
           id: broker,
           port,
@@ -120,13 +120,13 @@ export class Viewer {
           : [],
       })),
       findings: visibleFindings(findings, sight),
-      limits: sight.cluster ? picture.limits : [WITHOUT_CLUSTER],
+      limits: sight.cluster ? snapshot.limits : [WITHOUT_CLUSTER],
     }
   }
 }
 
 /** The row counts only the topics that `isCounted` accepts. */
-export function groupRow(group: GroupPicture, isCounted: (topic: string) => boolean): GroupRow {
+export function groupRow(group: GroupSnapshot, isCounted: (topic: string) => boolean): GroupRow {
   const all = lagsByTopic(group)
   const lags = [...all].filter(([topic]) => isCounted(topic)).map(([, lag]) => lag)
   return {
@@ -147,7 +147,7 @@ export function rounded(rate: number | null): number | null {
   return Math.abs(rate) >= 100 ? Math.round(rate) : Number(rate.toPrecision(3))
 }
 
-function topicRow(topic: TopicPicture, lags: readonly (number | null)[], sight: Sight): TopicRow {
+function topicRow(topic: TopicSnapshot, lags: readonly (number | null)[], sight: Sight): TopicRow {
   const { offline, underMinIsr, underReplicated, replicationFactor, records, bytes, recordsRate } =
     totalsOf(topic)
   return {
@@ -173,7 +173,7 @@ function topicRow(topic: TopicPicture, lags: readonly (number | null)[], sight: 
   }
 }
 
-function sumsOf(topics: readonly TopicPicture[], sight: Sight): Sums {
+function sumsOf(topics: readonly TopicSnapshot[], sight: Sight): Sums {
   const totals = topics.map(totalsOf)
   const count = (key: keyof Sums & keyof TopicTotals): number => sumOf(totals, (one) => one[key]) ?? 0
   const { recordsRate, bytesRate } = ratesOf(topics)
@@ -189,7 +189,7 @@ function sumsOf(topics: readonly TopicPicture[], sight: Sight): Sums {
   }
 }
 
-function loadsOf(topics: readonly TopicPicture[], sight: Sight): Map<number, Load> {
+function loadsOf(topics: readonly TopicSnapshot[], sight: Sight): Map<number, Load> {
   const loads = new Map<number, { -readonly [Key in keyof Load]: Load[Key] }>()
   for (const { partitions } of topics) {
     for (const { leader, replicas, inSync, bytes } of partitions) {
@@ -208,7 +208,7 @@ function loadsOf(topics: readonly TopicPicture[], sight: Sight): Map<number, Loa
   return loads
 }
 
-function roleIn(quorum: Picture['quorum'], node: number): NodeRow['quorum'] {
+function roleIn(quorum: ClusterSnapshot['quorum'], node: number): NodeRow['quorum'] {
   const voter = quorum?.voters.find(({ id }) => id === node)
   if (voter === undefined) return null
   return voter.isAway ? 'away' : quorum!.leader === node ? 'leader' : 'follower'

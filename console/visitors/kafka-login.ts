@@ -8,7 +8,7 @@ import { FindCoordinator } from '../../common/protocol/apis/find-coordinator.ts'
 import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
 import type { Sight } from '../http/handler.ts'
 import type { Changing, Context } from '../parts.ts'
-import type { Picture } from '../picture/picture.ts'
+import type { ClusterSnapshot } from '../snapshot/snapshot.ts'
 
 /** A person waits for the answer, so a call ends sooner than a client's default. */
 export const VISITOR_TIMEOUT = { callTimeoutMs: 15_000 }
@@ -30,7 +30,7 @@ interface Rights {
 }
 
 interface Around extends Pick<Context, 'settings' | 'clock'> {
-  readonly picture: Changing<Picture>
+  readonly picture: Changing<ClusterSnapshot>
 }
 
 export class KafkaLogin {
@@ -45,8 +45,8 @@ export class KafkaLogin {
   readonly #around: Around
   readonly #options: ClusterOptions
   #rights: Rights = { describesCluster: false, altersCluster: false, topics: new Set(), groups: new Set() }
-  /** The picture at the start of the last look. That look has checked each of its topics and groups. */
-  #judged: Picture
+  /** The snapshot at the start of the last look. That look has checked each of its topics and groups. */
+  #judged: ClusterSnapshot
   #lookedMs = -Infinity
   #looking: Promise<void> | undefined
   #sight: { readonly of: Rights; readonly sight: Sight } | undefined
@@ -140,9 +140,9 @@ export class KafkaLogin {
     if (hasNew()) await this.#looking
     if (hasNew()) await this.#refresh()
     const of = this.#rights
-    const picture = this.#around.picture.current
-    // After a restart, the stored alerts have names that the picture does not have yet.
-    const isWhole = of.describesCluster && picture.isComplete && isWithin(picture, of)
+    const snapshot = this.#around.picture.current
+    // After a restart, the stored alerts have names that the snapshot does not have yet.
+    const isWhole = of.describesCluster && snapshot.isComplete && isWithin(snapshot, of)
     if (this.#sight?.of !== of || this.#sight.sight.isWhole !== isWhole) {
       const [topic, group] = [(name: string) => of.topics.has(name), (id: string) => of.groups.has(id)]
       this.#sight = { of, sight: { isWhole, cluster: of.describesCluster, topic, group } }
@@ -152,34 +152,34 @@ export class KafkaLogin {
 
   /** Each look logs in again, because a broker may keep the open connections of a user who was removed. */
   async #look(): Promise<void> {
-    const picture = this.#around.picture.current
-    const cluster = new Cluster({ ...this.#options, ...lookTimeouts(picture) })
+    const snapshot = this.#around.picture.current
+    const cluster = new Cluster({ ...this.#options, ...lookTimeouts(snapshot) })
     try {
-      const rights = await rightsOf(cluster, picture, this.#rights)
+      const rights = await rightsOf(cluster, snapshot, this.#rights)
       if (!isSame(rights, this.#rights)) this.#rights = rights
     } finally {
       cluster.close()
-      this.#judged = picture
+      this.#judged = snapshot
       this.#lookedMs = this.#around.clock.monotonicMs()
     }
   }
 }
 
 /** A node without power refuses no connection. It must not take all the time in which another node could answer. */
-export function lookTimeouts({ nodes }: Picture): Partial<ClusterOptions> {
+export function lookTimeouts({ nodes }: ClusterSnapshot): Partial<ClusterOptions> {
   const hasSilent = nodes.some(({ brokers }) =>
     brokers.some(({ silence, isListed }) => silence !== null || !isListed),
   )
   return { callTimeoutMs: LOOK_TIMEOUT_MS, ...(hasSilent && { connectTimeoutMs: 0.3 * LOOK_TIMEOUT_MS }) }
 }
 
-async function rightsOf(cluster: Cluster, picture: Picture, before: Rights): Promise<Rights> {
+async function rightsOf(cluster: Cluster, snapshot: ClusterSnapshot, before: Rights): Promise<Rights> {
   const { clusterAuthorizedOperations: operations } = await cluster.retry('The login', async () =>
     checked(await cluster.requestAny(DescribeCluster, { includeClusterAuthorizedOperations: true })),
   )
   const describesCluster = (operations & DESCRIBE) !== 0
   const { topics } = await cluster.metadata(null)
-  const groups = describesCluster ? describedGroups(cluster, picture) : listedGroups(cluster)
+  const groups = describesCluster ? describedGroups(cluster, snapshot) : listedGroups(cluster)
   return {
     describesCluster,
     altersCluster: (operations & ALTER) !== 0,
@@ -194,9 +194,9 @@ async function listedGroups(cluster: Cluster): Promise<Set<string>> {
 }
 
 /** Kafka lists all groups to a user who may describe the cluster. FindCoordinator is the cheapest request that checks each group. */
-async function describedGroups(cluster: Cluster, picture: Picture): Promise<Set<string>> {
-  if (picture.groups.size === 0) return new Set()
-  const request = { key: '', keyType: 0, coordinatorKeys: [...picture.groups.keys()] }
+async function describedGroups(cluster: Cluster, snapshot: ClusterSnapshot): Promise<Set<string>> {
+  if (snapshot.groups.size === 0) return new Set()
+  const request = { key: '', keyType: 0, coordinatorKeys: [...snapshot.groups.keys()] }
   const { coordinators } = await cluster.retry('FindCoordinator', () =>
     cluster.requestAny(FindCoordinator, request, { minVersion: 4 }),
   )
@@ -206,10 +206,10 @@ async function describedGroups(cluster: Cluster, picture: Picture): Promise<Set<
 
 type Names = Record<'topics' | 'groups', { has(name: string): boolean }>
 
-/** Whether each topic and group of the picture is in one of `lists`. */
-function isWithin(picture: Picture, ...lists: Names[]): boolean {
+/** Whether each topic and group of the snapshot is in one of `lists`. */
+function isWithin(snapshot: ClusterSnapshot, ...lists: Names[]): boolean {
   return (['topics', 'groups'] as const).every((kind) =>
-    picture[kind].keys().every((name) => lists.some((list) => list[kind].has(name))),
+    snapshot[kind].keys().every((name) => lists.some((list) => list[kind].has(name))),
   )
 }
 

@@ -14,7 +14,7 @@ import { basisOf, isKafkaError } from '../changes/support.ts'
 import { hashPassword, isPassword } from '../http/passwords.ts'
 import { signature } from '../http/signed.ts'
 import type { Changing, Context, Neighbours } from '../parts.ts'
-import type { Picture } from '../picture/picture.ts'
+import type { ClusterSnapshot } from '../snapshot/snapshot.ts'
 import { isRefusedLogin, type KafkaLogin, lookTimeouts } from './kafka-login.ts'
 import { saltOf } from './scram-salt.ts'
 
@@ -38,15 +38,15 @@ export interface KnownLogin {
 
 export class KnownLogins {
   readonly #context: Context
-  readonly #picture: Changing<Picture>
+  readonly #snapshot: Changing<ClusterSnapshot>
   readonly #file: string
   readonly #ofOthers: () => KnownLogin[]
   readonly #stopped = new AbortController()
   #own: readonly KnownLogin[]
 
-  constructor(context: Context, picture: Changing<Picture>, neighbours: Pick<Neighbours, 'share'>) {
+  constructor(context: Context, snapshot: Changing<ClusterSnapshot>, neighbours: Pick<Neighbours, 'share'>) {
     this.#context = context
-    this.#picture = picture
+    this.#snapshot = snapshot
     this.#file = path.join(context.settings.stateFolder, 'known-logins.json')
     this.#own = loginsIn(this.#file)
     const shared = neighbours.share('known-logins', () => this.#own)
@@ -65,7 +65,7 @@ export class KnownLogins {
 
   /** True while no broker answers the console. */
   get isOutage(): boolean {
-    const { unreachable, seenMs } = this.#picture.current
+    const { unreachable, seenMs } = this.#snapshot.current
     return unreachable !== null || seenMs === null
   }
 
@@ -144,7 +144,7 @@ export class KnownLogins {
   }
 
   get #options(): ClusterOptions {
-    return { ...this.#context.kafka, ...lookTimeouts(this.#picture.current) }
+    return { ...this.#context.kafka, ...lookTimeouts(this.#snapshot.current) }
   }
 
   #isRecent({ loginMs, checkedMs }: KnownLogin): boolean {

@@ -8,7 +8,7 @@ import { Refusal } from '../http/handler.ts'
 import { isPassword } from '../http/passwords.ts'
 import { readRefusal, readToken } from '../http/tokens.ts'
 import type { Changing, Context, Neighbours } from '../parts.ts'
-import type { Picture } from '../picture/picture.ts'
+import type { ClusterSnapshot } from '../snapshot/snapshot.ts'
 import { isLoopback } from '../../common/runtime/loopback.ts'
 import type { SignedOn } from './identity-provider.ts'
 import { isRefusedLogin, KafkaLogin } from './kafka-login.ts'
@@ -48,7 +48,7 @@ export class Sessions {
   /** Set if the console offers single sign-on. */
   readonly signOn: SignOn | undefined
   readonly #context: Context
-  readonly #picture: Changing<Picture>
+  readonly #snapshot: Changing<ClusterSnapshot>
   readonly #spent: Spent
   /** Set if visitors log in to Kafka. */
   readonly #known: KnownLogins | undefined
@@ -60,11 +60,11 @@ export class Sessions {
   readonly #stopReviews: () => void
   #checks = 0
 
-  constructor(context: Context, picture: Changing<Picture>, neighbours: Pick<Neighbours, 'share'>) {
+  constructor(context: Context, snapshot: Changing<ClusterSnapshot>, neighbours: Pick<Neighbours, 'share'>) {
     this.#context = context
-    this.#picture = picture
+    this.#snapshot = snapshot
     this.#spent = new Spent(context, neighbours)
-    this.#known = context.settings.visitorsLogIn ? new KnownLogins(context, picture, neighbours) : undefined
+    this.#known = context.settings.visitorsLogIn ? new KnownLogins(context, snapshot, neighbours) : undefined
     const { visitorsLogIn, web } = context.settings
     this.signOn = visitorsLogIn && web.signOn ? new SignOn(context, web.signOn) : undefined
     this.#triesForName = new Quota(context.clock, MOST_TRIES_FOR_NAME)
@@ -159,7 +159,7 @@ export class Sessions {
     this.#checks += 1
     try {
       const { user, teams, token } = this.signOn!.personOf(await finish())
-      const around = { ...this.#context, picture: this.#picture }
+      const around = { ...this.#context, picture: this.#snapshot }
       const login = await KafkaLogin.withToken(around, user, token, () => this.#known!.isOutage)
       return this.#keep({ ...this.#ticket('sign-on', user), teams }, login)
     } catch (error) {
@@ -262,7 +262,7 @@ export class Sessions {
   async #logInToKafka(user: string, password: string, present?: Visitor): Promise<Ticket | undefined> {
     const ticket = present?.ticket.by === 'link' ? present.ticket : this.#ticket('kafka', user)
     // Kafka is asked also for a user without an account, so that the time does not show which accounts exist.
-    const login = await KafkaLogin.open({ ...this.#context, picture: this.#picture }, user, password)
+    const login = await KafkaLogin.open({ ...this.#context, picture: this.#snapshot }, user, password)
     if (login === undefined || this.#roleOf(ticket) === undefined) return undefined
     if (this.#roleOf({ ...ticket, by: 'kafka', who: user })) await this.#known?.remember(login, password)
     if (present?.kafka !== undefined) this.#end(present.ticket.id)

@@ -8,8 +8,8 @@ import { PATIENCE_MS } from './looking.ts'
 import { isCurrent, type Scene, type WatchedNode } from './node-problems.ts'
 import type { NodeReports } from './node-reports.ts'
 
-/** A console that was held up has an old picture for a moment. */
-const OLD_PICTURE_MS = 30_000
+/** A console that was held up has an old snapshot for a moment. */
+const OLD_SNAPSHOT_MS = 30_000
 
 /** These findings take the place of a milder one, or are the same problem as a notice. */
 const MASKS: Readonly<Record<string, readonly ProblemKind[]>> = {
@@ -41,8 +41,8 @@ function groupsOf({ about, names }: Finding): readonly string[] {
   return about === undefined ? (names?.groups ?? []) : [about]
 }
 
-function isFresh({ picture, nowMs }: Scene): boolean {
-  return isCurrent(picture) && picture.isComplete && nowMs - (picture.offsetsMs ?? nowMs) < OLD_PICTURE_MS
+function isFresh({ picture: snapshot, nowMs }: Scene): boolean {
+  return isCurrent(snapshot) && snapshot.isComplete && nowMs - (snapshot.offsetsMs ?? nowMs) < OLD_SNAPSHOT_MS
 }
 
 function isServing({ brokers: [first] }: WatchedNode): boolean {
@@ -51,44 +51,44 @@ function isServing({ brokers: [first] }: WatchedNode): boolean {
 
 export function canSee(finding: Finding, scene: Scene, reports: NodeReports, groups: GroupWatch): boolean {
   const { kind, node: id, about, names } = finding
-  const { picture, nodes, self } = scene
+  const { picture: snapshot, nodes, self } = scene
   const node = nodes.find((one) => one.id === id)
-  const hasPicture = isFresh(scene)
-  if (id !== null && node === undefined) return hasPicture
+  const hasSnapshot = isFresh(scene)
+  if (id !== null && node === undefined) return hasSnapshot
   if (kind in MANY_GROUPS)
     return (
-      hasPicture &&
-      groupsOf(finding).every((group) => groups.canSee(kind, picture.groups.get(group), names?.topics?.[0]))
+      hasSnapshot &&
+      groupsOf(finding).every((group) => groups.canSee(kind, snapshot.groups.get(group), names?.topics?.[0]))
     )
   const report = node?.report
-  const serves = hasPicture && node !== undefined && isServing(node)
+  const serves = hasSnapshot && node !== undefined && isServing(node)
   const hasDisks = (node === undefined ? nodes : [node]).some(
     (one) =>
-      hasPicture &&
+      hasSnapshot &&
       isServing(one) &&
       one.disks.length > 0 &&
       one.disks.every(({ path, error }) => error === null || path !== (about ?? path)),
   )
   switch (kind) {
     case 'no-broker-answers':
-      return isCurrent(picture)
+      return isCurrent(snapshot)
     case 'node-gone':
       return serves
     case 'node-cut-off':
       return node?.id === self
-        ? nodes.some((one) => one !== node && (one.report !== undefined || (hasPicture && isServing(one))))
+        ? nodes.some((one) => one !== node && (one.report !== undefined || (hasSnapshot && isServing(one))))
         : serves || report !== undefined
     case 'transaction-open':
-      return hasPicture && groups.hasEnded(finding)
+      return hasSnapshot && groups.hasEnded(finding)
     case 'partitions-under-min-isr':
       return (
-        hasPicture &&
-        (names?.topics ?? []).every((name) => picture.topics.get(name)?.minInsyncReplicas !== null)
+        hasSnapshot &&
+        (names?.topics ?? []).every((name) => snapshot.topics.get(name)?.minInsyncReplicas !== null)
       )
     case 'disk-stalled':
       return serves && report?.brokers !== undefined
     case 'check-failed':
-      return hasPicture && (node === undefined || report !== undefined) && reports.watchedMs > PATIENCE_MS
+      return hasSnapshot && (node === undefined || report !== undefined) && reports.watchedMs > PATIENCE_MS
     case 'console-down':
       return report !== undefined
     case 'service-down':
@@ -107,9 +107,9 @@ export function canSee(finding: Finding, scene: Scene, reports: NodeReports, gro
       return hasDisks && reports.watchedMs >= LEARNING_MS
     case 'quorum-down':
     case 'quorum-member-unwell':
-      return hasPicture && picture.quorum?.voters.every((one) => one.id !== id || !one.isAway) === true
+      return hasSnapshot && snapshot.quorum?.voters.every((one) => one.id !== id || !one.isAway) === true
     case 'quorum-without-majority':
-      return hasPicture && !reports.isStarting && (picture.quorum?.leader ?? null) !== null
+      return hasSnapshot && !reports.isStarting && (snapshot.quorum?.leader ?? null) !== null
     case 'quorum-full':
       return !reports.isStarting && nodes.some((one) => one.report?.brokers !== undefined)
     case 'topic-key-missing':
@@ -130,6 +130,6 @@ export function canSee(finding: Finding, scene: Scene, reports: NodeReports, gro
         node.brokers.every((one) => String(one.id) !== about || (one.isListed && one.silence === null))
       )
     default:
-      return kind.startsWith('disk-') ? hasDisks : hasPicture
+      return kind.startsWith('disk-') ? hasDisks : hasSnapshot
   }
 }

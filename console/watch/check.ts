@@ -91,7 +91,7 @@ export class Checks {
   }
 
   /** Only one console sends alerts, so it reports the failures of the others too. */
-  #failureProblems({ nodes, self, picture }: Scene): Problem[] {
+  #failureProblems({ nodes, self, picture: snapshot }: Scene): Problem[] {
     const shared = this.#shared()
     const consoles = [
       { node: nodes.find(({ id }) => id === self), failures: this.failures() },
@@ -99,7 +99,7 @@ export class Checks {
     ]
     return consoles.flatMap(({ node, failures }) =>
       failures
-        .filter(({ verb }) => verb === 'check' || isCurrent(picture))
+        .filter(({ verb }) => verb === 'check' || isCurrent(snapshot))
         .map(({ verb, name, error }) => ({
           kind: 'check-failed',
           node,

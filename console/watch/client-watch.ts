@@ -16,7 +16,7 @@ import { Canary } from '../canary/canary.ts'
 import { canaryMetrics } from '../canary/metrics.ts'
 import { keyOf, type Sample } from '../history/series.ts'
 import type { Changing, Context, Neighbours } from '../parts.ts'
-import type { Picture } from '../picture/picture.ts'
+import type { ClusterSnapshot } from '../snapshot/snapshot.ts'
 import type { Check } from './check.ts'
 import type { Look } from './looking.ts'
 import { LoadMeter } from './node-load.ts'
@@ -55,7 +55,7 @@ export class ClientWatch implements Check {
 
   constructor(
     context: Context,
-    picture: Changing<Picture>,
+    snapshot: Changing<ClusterSnapshot>,
     neighbours: Neighbours,
     hasBucket: () => boolean,
   ) {
@@ -67,7 +67,7 @@ export class ClientWatch implements Check {
     const next = self && nodes.length > 1 ? nextOf(nodes, self.id) : []
     this.#canary = new Canary(
       context,
-      picture,
+      snapshot,
       [...own.flatMap(({ brokers }) => brokers.map(({ id }) => id)), ...next],
       hasBucket,
     )
@@ -92,7 +92,7 @@ export class ClientWatch implements Check {
     ]
   }
 
-  problems({ nodes, place, picture }: Scene): Problem[] {
+  problems({ nodes, place, picture: snapshot }: Scene): Problem[] {
     const { canary, symptoms } = this.#all()
     const isManaged = (user: string): boolean => this.#settings.managedUsers.includes(user)
     return [
@@ -103,14 +103,14 @@ export class ClientWatch implements Check {
       ...removalProblems(symptoms),
       ...damageProblems(symptoms, nodes, this.#target),
       ...heapProblems(symptoms, nodes, place, this.#target),
-      ...topicProblems([...picture.topics.values()], nodes.length, this.#target),
+      ...topicProblems([...snapshot.topics.values()], nodes.length, this.#target),
     ]
   }
 
-  canSee({ kind, about = '' }: Finding, { nodes, picture }: Scene): boolean | undefined {
+  canSee({ kind, about = '' }: Finding, { nodes, picture: snapshot }: Scene): boolean | undefined {
     if (!['canary-fails', 'canary-slow', 'heap-fills', 'records-damaged', ...OF_ALL_BROKERS].includes(kind))
       return undefined
-    if (!isCurrent(picture)) return false
+    if (!isCurrent(snapshot)) return false
     const { canary, symptoms } = this.#all()
     const brokers = nodes.flatMap((node) => node.brokers)
     // A broker that has just started has not yet counted refusals, or loaded its state.

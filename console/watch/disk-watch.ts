@@ -3,7 +3,7 @@ import { forecast, type Forecast, type TopicGrowth } from '../../diagnosis/disk-
 import { reserveOf, spaceProblems } from '../../diagnosis/disk-problems.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { inLine } from '../../diagnosis/words.ts'
-import type { DiskPicture, Picture } from '../picture/picture.ts'
+import type { DiskSnapshot, ClusterSnapshot } from '../snapshot/snapshot.ts'
 import { isCurrent, type Scene, type WatchedNode } from './node-problems.ts'
 
 const DAY_MS = 86_400_000
@@ -16,7 +16,7 @@ const MAX_REASON_CHARS = 200
 
 /** By topic. */
 type Sizes = ReadonlyMap<string, { readonly bytes: number; readonly partitions: number }>
-type Measured = DiskPicture & { readonly totalBytes: number; readonly freeBytes: number }
+type Measured = DiskSnapshot & { readonly totalBytes: number; readonly freeBytes: number }
 
 export class DiskWatch {
   readonly name = 'the disks'
@@ -27,8 +27,8 @@ export class DiskWatch {
 
   /** `atMs` is monotonic. */
   problems(scene: Scene, atMs: number): Problem[] {
-    const { picture, nodes, place } = scene
-    if (picture.isComplete && isCurrent(picture) && atMs - this.#forecastMs >= FORECAST_EVERY_MS) {
+    const { picture: snapshot, nodes, place } = scene
+    if (snapshot.isComplete && isCurrent(snapshot) && atMs - this.#forecastMs >= FORECAST_EVERY_MS) {
       this.#forecastMs = atMs
       for (const node of nodes) this.#forecast(node, scene, atMs)
     }
@@ -42,7 +42,7 @@ export class DiskWatch {
     return [...failed, ...problems.map(({ node: _node, about: _about, ...problem }) => problem)]
   }
 
-  #spaceProblems(node: WatchedNode, { picture, place }: Scene): Problem[] {
+  #spaceProblems(node: WatchedNode, { picture: snapshot, place }: Scene): Problem[] {
     const disks = measured(node).toSorted((a, b) => a.freeBytes / a.totalBytes - b.freeBytes / b.totalBytes)
     return disks.flatMap(({ path, totalBytes, freeBytes, logBytes }, index) => {
       const reserveBytes = reserveOf(node.reserve ?? null, totalBytes)
@@ -58,8 +58,8 @@ export class DiskWatch {
         logBytes: place.kind === 'local' ? undefined : (logBytes ?? undefined),
         forecast: index === 0 ? this.#forecasts.get(node.id) : undefined,
         isShort,
-        hasTiers: picture.topics.values().some(({ tiering }) => tiering !== undefined),
-        leadsNone: (isShort || freeBytes < reserveBytes) && leadsNone(node, picture),
+        hasTiers: snapshot.topics.values().some(({ tiering }) => tiering !== undefined),
+        leadsNone: (isShort || freeBytes < reserveBytes) && leadsNone(node, snapshot),
       }
       // Other nodes may still take the records, but most likely their disks fill as fast.
       return spaceProblems(node, disk, place).map((problem): Problem => ({
@@ -70,10 +70,10 @@ export class DiskWatch {
     })
   }
 
-  #forecast(node: WatchedNode, { picture, nodes, place }: Scene, atMs: number): void {
+  #forecast(node: WatchedNode, { picture: snapshot, nodes, place }: Scene, atMs: number): void {
     // On this machine, all nodes fill the same disk.
     const sharing = place.kind === 'local' ? nodes : [node]
-    const sizes = sizesOn(new Set(sharing.flatMap(({ brokers }) => brokers.map(({ id }) => id))), picture)
+    const sizes = sizesOn(new Set(sharing.flatMap(({ brokers }) => brokers.map(({ id }) => id))), snapshot)
     const disks = measured(node)
     if (sizes === undefined || disks.length === 0) return
     const samples = (this.#samples.get(node.id) ?? []).filter(
@@ -85,7 +85,7 @@ export class DiskWatch {
     // A burst of records soon after the start must not count as the rate of a whole day.
     const days = Math.max(atMs - first!.atMs, LEARNING_MS) / DAY_MS
     const growth = [...sizes].flatMap(([name, { bytes, partitions }]): TopicGrowth[] => {
-      const topic = picture.topics.get(name)!
+      const topic = snapshot.topics.get(name)!
       const before = first!.sizes.get(name) ?? { bytes: 0, partitions }
       const perDay = (bytes - before.bytes) / days
       // Replicas that were moved here are no growth.
@@ -135,14 +135,14 @@ function failedDisks(node: WatchedNode): Problem[] {
   })
 }
 
-function leadsNone({ brokers }: WatchedNode, { topics }: Picture): boolean {
+function leadsNone({ brokers }: WatchedNode, { topics }: ClusterSnapshot): boolean {
   return topics
     .values()
     .every(({ partitions }) => partitions.every(({ leader }) => brokers.every(({ id }) => id !== leader)))
 }
 
 /** Undefined unless the size of each replica is known, and each is in sync. A replica that catches up grows faster than its topic. */
-function sizesOn(brokers: ReadonlySet<number>, { topics }: Picture): Sizes | undefined {
+function sizesOn(brokers: ReadonlySet<number>, { topics }: ClusterSnapshot): Sizes | undefined {
   const sizes = new Map<string, { bytes: number; partitions: number }>()
   for (const { name, partitions } of topics.values()) {
     const size = { bytes: 0, partitions: 0 }

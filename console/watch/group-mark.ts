@@ -1,7 +1,7 @@
 /** Follows one group in one partition: what it can read there, since when, and what it has missed. */
 import type { Danger, Loss } from '../../diagnosis/group-loss-problems.ts'
 import { harmlessLag, MARKER_LAG } from '../../diagnosis/group-problems.ts'
-import type { OffsetPicture, PartitionPicture, TopicPicture } from '../picture/picture.ts'
+import type { OffsetSnapshot, PartitionSnapshot, TopicSnapshot } from '../snapshot/snapshot.ts'
 
 /** The shares of a topic's retention at which a group gets into danger, and out of it. A job may go as far as it usually does. */
 const [DANGER, SAFE, LATEST_DANGER] = [0.75, 0.65, 0.95]
@@ -73,7 +73,7 @@ export class Mark {
     this.danger = danger
   }
 
-  static first({ topic, partition, committed, stillSinceMs }: OffsetPicture, end: number): Mark {
+  static first({ topic, partition, committed, stillSinceMs }: OffsetSnapshot, end: number): Mark {
     return new Mark([topic, partition, committed, committed ?? end, stillSinceMs, 0, 0, null])
   }
 
@@ -91,7 +91,7 @@ export class Mark {
   }
 
   /** A consumer may still commit deleted records that it has fetched before. So only its jump into the log counts as a loss. */
-  move(committed: number, { start, end }: PartitionPicture, isStill: boolean): Move {
+  move(committed: number, { start, end }: PartitionSnapshot, isStill: boolean): Move {
     const passed = committed - this.#next
     const hasJumped = this.deleted > 0 && passed >= this.deleted
     const sure = hasJumped ? this.surelyMissed(isStill) : 0
@@ -111,7 +111,7 @@ export class Mark {
     return isStill || this.danger !== null ? this.deleted : 0
   }
 
-  follow(offset: OffsetPicture, { start, end, stableEnd }: PartitionPicture, nowMs: number): void {
+  follow(offset: OffsetSnapshot, { start, end, stableEnd }: PartitionSnapshot, nowMs: number): void {
     const { committed, lag, unreadable, startBefore, member, queue } = offset
     const harmless = harmlessLag(queue !== undefined, member)
     const work =
@@ -146,7 +146,7 @@ export class Mark {
 
   /** Compares the records that wait with what the topic keeps. `isStill`: the group has let them wait for too long. */
   weigh(
-    { cleanup, retentionMs, retentionBytes, partitions }: TopicPicture,
+    { cleanup, retentionMs, retentionBytes, partitions }: TopicSnapshot,
     usualMs: number,
     isStill: boolean,
   ): void {

@@ -1,6 +1,6 @@
 /** Follows one group in one topic. A group may pause in one topic while it works in others, as a listener of a retry topic does. */
 import { isOfTool, patienceMs, STILL_MS, type GroupFacts } from '../../diagnosis/group-problems.ts'
-import type { GroupPicture, OffsetPicture, TopicPicture } from '../picture/picture.ts'
+import type { GroupSnapshot, OffsetSnapshot, TopicSnapshot } from '../snapshot/snapshot.ts'
 import { Mark, type Move } from './group-mark.ts'
 import { usualMs, type Rhythm } from './group-rhythm.ts'
 
@@ -33,9 +33,9 @@ export class TopicTrack {
 
   /** Returns false if the group has nothing here. `offsets` are those of this topic. */
   follow(
-    group: GroupPicture,
-    offsets: OffsetPicture[],
-    topic: TopicPicture | undefined,
+    group: GroupSnapshot,
+    offsets: OffsetSnapshot[],
+    topic: TopicSnapshot | undefined,
     nowMs: number,
     wasBlind: boolean,
   ): boolean {
@@ -51,7 +51,7 @@ export class TopicTrack {
     this.moves = []
     this.marks = (topic?.partitions ?? []).flatMap((log, partition) => {
       let mark = former.get(partition)
-      // A partition without a commit leaves the picture while its consumer restarts.
+      // A partition without a commit leaves the snapshot while its consumer restarts.
       if (!claimed.has(partition) && !this.isWhole)
         return keepsTopic && mark?.committed === null && mark.sinceMs !== null ? mark : []
       const offset = claimed.get(partition) ?? { ...UNCLAIMED, topic: this.name, partition, error: log.error }
@@ -76,7 +76,7 @@ export class TopicTrack {
   }
 
   /** `leastUsualMs` is the usual pause that the whole group, or another console, has learned. Without `topic`, nothing counts here. */
-  judge(topic: TopicPicture | undefined, leastUsualMs: number, nowMs: number): void {
+  judge(topic: TopicSnapshot | undefined, leastUsualMs: number, nowMs: number): void {
     const { known } = this
     known.isStill &&= topic !== undefined
     if (!known.isStill) known.usualMs = Math.max(leastUsualMs, usualMs(known.pauses))

@@ -15,7 +15,7 @@ import {
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { discardsProblem } from '../../diagnosis/queue-problems.ts'
 import type { Hold } from '../../diagnosis/transaction-problems.ts'
-import type { GroupPicture, Picture } from '../picture/picture.ts'
+import type { GroupSnapshot, ClusterSnapshot } from '../snapshot/snapshot.ts'
 import { Mark, type StoredMark } from './group-mark.ts'
 import { learned, usualMs, type Rhythm } from './group-rhythm.ts'
 import { isOverdue, TopicTrack, type StoredTopic } from './group-topic.ts'
@@ -76,7 +76,7 @@ export class Track {
   /** Whether the last look could read all that the group reads. */
   #isReadable = false
   /** The partitions of a share group at the last look. */
-  #queue: GroupPicture['offsets'] | undefined
+  #queue: GroupSnapshot['offsets'] | undefined
 
   constructor([known, topics, marks, inTopics]: StoredTrack, lookedMs: number) {
     this.#learned = { ...known, pauses: [...known.pauses] }
@@ -91,7 +91,7 @@ export class Track {
   }
 
   /** A group that `isNew` has just committed, and its counters began at 0. */
-  static first({ offsets, isQueue }: GroupPicture, isNew: boolean, nowMs: number): Track {
+  static first({ offsets, isQueue }: GroupSnapshot, isNew: boolean, nowMs: number): Track {
     const known = { pauses: [], usualMs: 0, committedMs: nowMs, loss: null, isStill: false, isLate: false }
     const topics = isNew ? offsets.map(({ topic }) => topic) : []
     return new Track([{ ...known, ...(isNew && isQueue && { counts: [] }) }, topics, []], nowMs)
@@ -111,7 +111,12 @@ export class Track {
   }
 
   /** `heard` is what the other consoles know of the group. A new console has no other source for its past. */
-  look(group: GroupPicture, topics: Picture['topics'], heard: readonly Habit[], limits: Limits): void {
+  look(
+    group: GroupSnapshot,
+    topics: ClusterSnapshot['topics'],
+    heard: readonly Habit[],
+    limits: Limits,
+  ): void {
     this.#isReadable = group.error === null
     if (!this.#isReadable) return
     for (const name of heard.flatMap(([, read]) => read)) this.#in(name).isRead = true
@@ -167,7 +172,7 @@ export class Track {
     return this.#topics.get(name)!
   }
 
-  #followTopics(group: GroupPicture, topics: Picture['topics'], nowMs: number): void {
+  #followTopics(group: GroupSnapshot, topics: ClusterSnapshot['topics'], nowMs: number): void {
     const [known, { lookedMs }] = [this.#learned, this]
     const offsets = Map.groupBy(group.offsets, ({ topic }) => this.#in(topic))
     // Offsets in a further topic are a commit too, also if a restore has brought them back.
@@ -187,7 +192,7 @@ export class Track {
       learn(known, Math.min(Math.max(...moved.map(waitedMs)), nowMs - known.committedMs), nowMs)
   }
 
-  #followMembers({ members }: GroupPicture, nowMs: number): void {
+  #followMembers({ members }: GroupSnapshot, nowMs: number): void {
     if (members.length > 0) {
       this.#memberMs = nowMs
       this.#learned.hadMembers = true
@@ -198,7 +203,7 @@ export class Track {
     }
   }
 
-  #report(group: GroupPicture, topics: Picture['topics'], limits: Limits): void {
+  #report(group: GroupSnapshot, topics: ClusterSnapshot['topics'], limits: Limits): void {
     const [{ id }, isEmpty] = [group, group.members.length === 0]
     const counts = (kind: string, topic: string) =>
       !(isEmpty && isOfTool(id)) && !isBookmark(group) && limits.counts(kind, id, topic)
@@ -234,7 +239,7 @@ export class Track {
 
   /** Notes the records that a share group has discarded since the last look. Returns how many have expired in each topic. */
   #count(
-    group: GroupPicture,
+    group: GroupSnapshot,
     isWanted: (kind: string, topic: string) => boolean,
     nowMs: number,
   ): Map<string, number> {
@@ -250,7 +255,7 @@ export class Track {
     return expiredIn
   }
 
-  #lagProblems(group: GroupPicture, limits: Omit<GroupLimits, 'wasLate'>): Problem[] {
+  #lagProblems(group: GroupSnapshot, limits: Omit<GroupLimits, 'wasLate'>): Problem[] {
     const [known, judged] = [this.#learned, this.#judged]
     const assignedTopics = new Set(
       group.offsets.flatMap(({ topic, member }) => (member === null ? [] : topic)),
@@ -265,7 +270,12 @@ export class Track {
     return problems
   }
 
-  #unclear(id: string, among: readonly TopicTrack[], topics: Picture['topics'], nowMs: number): Problem[] {
+  #unclear(
+    id: string,
+    among: readonly TopicTrack[],
+    topics: ClusterSnapshot['topics'],
+    nowMs: number,
+  ): Problem[] {
     const judged = this.#judged
     const isLong = (sinceMs: number | null): boolean => isOverdue(this.#learned, sinceMs, nowMs)
     if (!judged.some(({ hasCommit }) => hasCommit) && !isLong(this.#learned.committedMs)) return []

@@ -12,7 +12,7 @@ import {
 import { toolOptions, toolTargetOf } from '../../diagnosis/tool-options.ts'
 import { behindMs, isExcepted } from '../alerts/rules.ts'
 import type { Context, Neighbours } from '../parts.ts'
-import type { GroupPicture, Picture } from '../picture/picture.ts'
+import type { GroupSnapshot, ClusterSnapshot } from '../snapshot/snapshot.ts'
 import { Track, type Habit, type Limits } from './group-track.ts'
 import { NO_MEMORY, type Memory } from './memory.ts'
 import { RecreatedTopics } from './recreated-topics.ts'
@@ -33,7 +33,7 @@ export class GroupWatch {
   readonly #heardHabits: () => Habits
   #habits: Habits = []
   #sharedMs = -Infinity
-  #picture: Picture | undefined
+  #snapshot: ClusterSnapshot | undefined
   #lookedMs = 0
   /** Since when all coordinators have answered. */
   #wholeSinceMs = Infinity
@@ -66,8 +66,8 @@ export class GroupWatch {
     )
   }
 
-  /** It counts with the time at which the offsets were read. With the present time, an old picture would make every group stand still. */
-  problems(picture: Picture): Problem[] {
+  /** It counts with the time at which the offsets were read. With the present time, an old snapshot would make every group stand still. */
+  problems(snapshot: ClusterSnapshot): Problem[] {
     const {
       groups,
       topics,
@@ -75,10 +75,10 @@ export class GroupWatch {
       unreachable,
       hasAllGroups = true,
       offsetsMs: nowMs = this.#context.clock.now(),
-    } = picture
+    } = snapshot
     const canLook = isComplete && unreachable === null
     this.#wholeSinceMs = canLook && hasAllGroups ? Math.min(this.#wholeSinceMs, nowMs) : Infinity
-    if (!canLook || (groups === this.#picture?.groups && nowMs === this.#lookedMs)) return this.#problems
+    if (!canLook || (groups === this.#snapshot?.groups && nowMs === this.#lookedMs)) return this.#problems
     const limits = this.#limits(nowMs)
     const heard = Map.groupBy(this.#heardHabits(), ([id]) => id)
     for (const group of groups.values()) {
@@ -89,8 +89,8 @@ export class GroupWatch {
     for (const [id, { lookedMs }] of this.#tracks)
       if (!groups.has(id) && nowMs - Math.max(lookedMs, this.#wholeSinceMs) >= GONE_MS)
         this.#tracks.delete(id)
-    this.#problems = this.#found(picture, limits)
-    this.#picture = picture
+    this.#problems = this.#found(snapshot, limits)
+    this.#snapshot = snapshot
     this.#lookedMs = nowMs
     this.#knowsAll ||= hasAllGroups
     if (Math.abs(nowMs - this.#sharedMs) >= SHARE_EVERY_MS) this.#share(nowMs)
@@ -98,7 +98,7 @@ export class GroupWatch {
   }
 
   /** False until the group was seen without this problem, which it had in `topic`. */
-  canSee(kind: string, group: GroupPicture | undefined, topic?: string): boolean {
+  canSee(kind: string, group: GroupSnapshot | undefined, topic?: string): boolean {
     const track = group && this.#tracks.get(group.id)
     return track?.isWell(kind, topic, this.#limits(this.#context.clock.now())) === true
   }
@@ -113,7 +113,7 @@ export class GroupWatch {
   /** Whether the transaction of this finding was seen to end. */
   hasEnded({ about, names }: Finding): boolean {
     const topic = names?.topics?.[0] ?? ''
-    const partitions = this.#picture?.topics.get(topic)?.partitions ?? []
+    const partitions = this.#snapshot?.topics.get(topic)?.partitions ?? []
     if (partitions.some(({ error, end }) => error !== null || end === null)) return false
     if (partitions.every(({ stableEnd }) => stableEnd === undefined)) return true
     return (
@@ -135,7 +135,7 @@ export class GroupWatch {
     }
   }
 
-  #found({ groups, topics, transactions = [] }: Picture, limits: Limits): Problem[] {
+  #found({ groups, topics, transactions = [] }: ClusterSnapshot, limits: Limits): Problem[] {
     const tracks = [...groups.keys()]
       .map((id) => this.#tracks.get(id)!)
       .sort((a, b) => a.troubledMs - b.troubledMs)

@@ -10,7 +10,7 @@ import {
 import { KNOWN_PROBLEMS, type Problem, type ProblemKind } from '../../diagnosis/known-problems.ts'
 import { sshTo } from '../../diagnosis/places.ts'
 import { softwareProblems } from '../../diagnosis/software-problems.ts'
-import { cure } from '../../diagnosis/steps.ts'
+import { fix } from '../../diagnosis/steps.ts'
 import { ageText } from '../../diagnosis/words.ts'
 import type { Context, Neighbours } from '../parts.ts'
 import type { Check } from './check.ts'
@@ -134,10 +134,13 @@ function isOutdated(
   return isBack && kinds.includes(kind)
 }
 
-function problemOf({ kind, node, problem, ...advice }: Finding, { nodes, picture }: Scene): Problem {
+function problemOf(
+  { kind, node, problem, ...advice }: Finding,
+  { nodes, picture: snapshot }: Scene,
+): Problem {
   // A quoted log line may name a topic that a visitor of the page must not see.
   const words = problem.split(/[^\w.-]+/).flatMap((word) => [word, word.replace(/-\d+$/, '')])
-  const topics = [...new Set(words)].filter((word) => picture.topics.has(word))
+  const topics = [...new Set(words)].filter((word) => snapshot.topics.has(word))
   return {
     ...advice,
     kind: kind as ProblemKind,
@@ -155,6 +158,6 @@ function overdue(node: WatchedNode): Problem {
     text: `the host checks on node ${node.id} have left no result for ${ageText(OVERDUE_MS)} or more`,
     cause: 'brokerkit-check.timer is stopped or missing, or its service fails or hangs.',
     why: "no alert covers this host's system disk, files, units, certificates and backups.",
-    ...cure`[[${sshTo(node)} sudo journalctl -u brokerkit-check -n 20]]; to install and start the timer: [[npm run provision -- apply]]`,
+    ...fix`[[${sshTo(node)} sudo journalctl -u brokerkit-check -n 20]]; to install and start the timer: [[npm run provision -- apply]]`,
   }
 }

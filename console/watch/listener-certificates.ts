@@ -6,7 +6,7 @@ import { certificateProblems } from '../../diagnosis/certificate-problems.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import type { Changing } from '../parts.ts'
-import type { Picture } from '../picture/picture.ts'
+import type { ClusterSnapshot } from '../snapshot/snapshot.ts'
 import type { Look } from './looking.ts'
 import type { Scene } from './node-problems.ts'
 
@@ -17,26 +17,26 @@ export class ListenerCertificates implements Look {
   readonly what = "the brokers' certificates"
   readonly name = this.what
   readonly looks = [this]
-  readonly #picture: Changing<Picture>
+  readonly #snapshot: Changing<ClusterSnapshot>
   readonly #tls: ConnectionOptions
   readonly #stopping: AbortSignal
   /** By node. */
   readonly #endsMs = new Map<number, number>()
   #hasLooked = false
 
-  constructor(picture: Changing<Picture>, tls: ConnectionOptions, stopping: AbortSignal) {
-    this.#picture = picture
+  constructor(snapshot: Changing<ClusterSnapshot>, tls: ConnectionOptions, stopping: AbortSignal) {
+    this.#snapshot = snapshot
     this.#tls = tls
     this.#stopping = stopping
   }
 
-  /** The first look waits until the picture has the brokers' addresses. */
+  /** The first look waits until the snapshot has the brokers' addresses. */
   everyMs(): number {
     return this.#hasLooked ? EVERY_MS : 1_000
   }
 
   async look(): Promise<void> {
-    const nodes = this.#picture.current.nodes.filter(({ brokers }) => (brokers[0]?.port ?? 0) > 0)
+    const nodes = this.#snapshot.current.nodes.filter(({ brokers }) => (brokers[0]?.port ?? 0) > 0)
     this.#hasLooked ||= nodes.length > 0
     for (const { id, address, brokers } of nodes) {
       if (this.#stopping.aborted) return

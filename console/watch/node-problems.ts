@@ -12,12 +12,12 @@ import {
 import type { ToolTarget } from '../../diagnosis/tool-options.ts'
 import { unreadableSchemas } from '../../diagnosis/schema-problems.ts'
 import { counted, inLine, namesOf } from '../../diagnosis/words.ts'
-import type { NodePicture, Picture } from '../picture/picture.ts'
+import type { NodeSnapshot, ClusterSnapshot } from '../snapshot/snapshot.ts'
 import type { NodeReport } from './own-node.ts'
 import { readinessProblems } from '../../diagnosis/readiness.ts'
-import { cure, run } from '../../diagnosis/steps.ts'
+import { fix, run } from '../../diagnosis/steps.ts'
 
-export interface WatchedNode extends NamedNode, NodePicture {
+export interface WatchedNode extends NamedNode, NodeSnapshot {
   /** Undefined unless its console answers. */
   readonly report: NodeReport | undefined
   /** How long its console has not answered. Undefined if it has none, or if this console has only just begun to ask. */
@@ -26,7 +26,7 @@ export interface WatchedNode extends NamedNode, NodePicture {
 
 export interface Scene {
   readonly place: Place
-  readonly picture: Picture
+  readonly picture: ClusterSnapshot
   readonly nodes: readonly WatchedNode[]
   /** The node of this console. */
   readonly self: number | undefined
@@ -42,7 +42,7 @@ const MANY_RESTARTS = 3
 const MAX_REASON_CHARS = 200
 
 export function clusterProblems(scene: Scene, target?: ToolTarget): Problem[] {
-  const { place, picture, nodes } = scene
+  const { place, picture: snapshot, nodes } = scene
   const hasMajority = place.kind !== 'hosts' || hasQuorumMajority(scene)
   const listed = nodes.flatMap(({ brokers }) => brokers.flatMap(({ id, isListed }) => (isListed ? [id] : [])))
   return [
@@ -59,24 +59,28 @@ export function clusterProblems(scene: Scene, target?: ToolTarget): Problem[] {
     ),
     ...(hasMajority ? [] : [WITHOUT_MAJORITY]),
     ...(nodes.some(({ report }) => report?.brokers?.isQuorumFull) ? alarmProblems('NOSPACE') : []),
-    ...(isCurrent(picture) ? controllerProblems(picture.controller, listed) : []),
+    ...(isCurrent(snapshot) ? controllerProblems(snapshot.controller, listed) : []),
   ]
 }
 
-export function isCurrent({ seenMs, unreachable }: Picture): boolean {
+export function isCurrent({ seenMs, unreachable }: ClusterSnapshot): boolean {
   return seenMs !== null && unreachable === null
 }
 
-function brokerProblems(node: WatchedNode, { place, picture }: Scene, hasMajority: boolean): Problem[] {
+function brokerProblems(
+  node: WatchedNode,
+  { place, picture: snapshot }: Scene,
+  hasMajority: boolean,
+): Problem[] {
   const { quietMs } = node
   const machine = quietMs === undefined ? undefined : isQuiet(node) ? 'silent' : 'answers'
   const service = isQuiet(node) ? undefined : node.report?.units?.broker
-  if (isCurrent(picture))
+  if (isCurrent(snapshot))
     return nodeProblems({ node, brokers: node.brokers, machine, service }, place, !hasMajority)
   // The console may only have a wrong password. So a node is gone only if its service is down or its console is silent.
   const isDown = service === undefined ? machine === 'silent' : service.state !== 'running'
-  if (picture.unreachable === null || !isDown) return []
-  const silence = node.brokers[0]?.silence ?? picture.unreachable
+  if (snapshot.unreachable === null || !isDown) return []
+  const silence = node.brokers[0]?.silence ?? snapshot.unreachable
   return nodeProblems(
     { node, brokers: [{ ...node.brokers[0], id: node.id, isListed: false, silence }], machine, service },
     place,
@@ -100,16 +104,16 @@ function unansweredProblems({ picture: { unreachable }, nodes }: Scene): Problem
       cause:
         "all brokers run. They refuse the console's credentials or its TLS settings, or a firewall or a network fault blocks their ports for clients.",
       why: 'clients may work, but nothing new is known about partitions and groups.',
-      ...cure`[[npm run provision -- doctor]]; to give the console new credentials: [[npm run provision -- apply]]`,
+      ...fix`[[npm run provision -- doctor]]; to give the console new credentials: [[npm run provision -- apply]]`,
     },
   ]
 }
 
 /** One node cannot tell whether it is cut off or all others are lost. But the others are seldom lost in the same second. */
-function cutOffProblems({ nodes, picture, self }: Scene): Problem[] {
+function cutOffProblems({ nodes, picture: snapshot, self }: Scene): Problem[] {
   const node = nodes.find(({ id }) => id === self)
   const others = nodes.filter((other) => other !== node && other.quietMs !== undefined)
-  if (node === undefined || others.length < 2 || !others.every((other) => isLost(other, picture))) return []
+  if (node === undefined || others.length < 2 || !others.every((other) => isLost(other, snapshot))) return []
   const times = others.map(({ quietMs }) => quietMs!)
   if (Math.max(...times) - Math.min(...times) > TOGETHER_MS) return []
   return [
@@ -125,11 +129,11 @@ function cutOffProblems({ nodes, picture, self }: Scene): Problem[] {
   ]
 }
 
-function hasQuorumMajority({ nodes, picture, self }: Scene): boolean {
+function hasQuorumMajority({ nodes, picture: snapshot, self }: Scene): boolean {
   const silences = nodes.flatMap(({ report }) => report?.brokers?.quorumSilentMs ?? [])
   if (silences.length > 0 && silences.every((silentMs) => silentMs > QUORUM_SILENT_MS)) return false
-  const away = isCurrent(picture) ? (picture.quorum?.voters.filter(({ isAway }) => isAway) ?? []) : []
-  const voters = picture.quorum?.voters.map(({ id }) => id) ?? nodes.map(({ id }) => id)
+  const away = isCurrent(snapshot) ? (snapshot.quorum?.voters.filter(({ isAway }) => isAway) ?? []) : []
+  const voters = snapshot.quorum?.voters.map(({ id }) => id) ?? nodes.map(({ id }) => id)
   // If another node reaches the quorum, a silence may only show that this node has a poor network.
   const isReached = nodes.some(
     (node) =>
@@ -140,27 +144,32 @@ function hasQuorumMajority({ nodes, picture, self }: Scene): boolean {
   const down = nodes.filter(
     (node) =>
       voters.includes(node.id) &&
-      (isMemberDown(node) || (!isReached && isLost(node, picture)) || away.some(({ id }) => id === node.id)),
+      (isMemberDown(node) || (!isReached && isLost(node, snapshot)) || away.some(({ id }) => id === node.id)),
   )
   return down.length === 0 || down.length < voters.length / 2
 }
 
-function memberProblems(node: WatchedNode, { place, picture }: Scene, hasMajority: boolean): Problem[] {
+function memberProblems(
+  node: WatchedNode,
+  { place, picture: snapshot }: Scene,
+  hasMajority: boolean,
+): Problem[] {
   if (place.kind !== 'hosts') return []
   if (isMemberDown(node)) {
     const what = node.report!.units!.quorum.state === 'stopped' ? 'is stopped' : 'has ended'
     return [{ kind: 'quorum-down', node, text: `the quorum's member on node ${node.id} ${what}` }]
   }
   const isAway =
-    isCurrent(picture) && picture.quorum?.voters.some(({ id, isAway }) => id === node.id && isAway) === true
+    isCurrent(snapshot) && snapshot.quorum?.voters.some(({ id, isAway }) => id === node.id && isAway) === true
   return isAway && hasMajority ? [unwellMember(node, 'it does not answer')] : []
 }
 
 /** What only the node's own console knows. */
-function reportedProblems(node: WatchedNode, { picture }: Scene): Problem[] {
+function reportedProblems(node: WatchedNode, { picture: snapshot }: Scene): Problem[] {
   const { id, report, quietMs, brokers } = node
   if (report === undefined) {
-    const serves = isCurrent(picture) && brokers.some(({ isListed, silence }) => isListed && silence === null)
+    const serves =
+      isCurrent(snapshot) && brokers.some(({ isListed, silence }) => isListed && silence === null)
     if (quietMs === undefined || !serves) return []
     const cause =
       'console.service was stopped, has exited or hangs, or a firewall or a network fault is between the consoles.'
@@ -194,7 +203,7 @@ function reportedProblems(node: WatchedNode, { picture }: Scene): Problem[] {
     kind: 'topic-key-missing',
     node,
     text: `node ${id} cannot use the master key of ${counted(keyless, 'topic')}`,
-    ...cure`to see which key: [[npm run provision -- doctor]]; then: [[npm run provision -- master-key NAME]]`,
+    ...fix`to see which key: [[npm run provision -- doctor]]; then: [[npm run provision -- master-key NAME]]`,
   }
   return [
     ...restarted,
@@ -214,7 +223,7 @@ function isQuiet({ quietMs = 0 }: WatchedNode): boolean {
 }
 
 /** Whether neither its console nor a broker answers. */
-function isLost(node: WatchedNode, { unreachable }: Picture): boolean {
+function isLost(node: WatchedNode, { unreachable }: ClusterSnapshot): boolean {
   return (
     isQuiet(node) &&
     node.brokers.every(({ silence, isRefused }) => (silence ?? unreachable) !== null && !isRefused)

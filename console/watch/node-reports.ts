@@ -1,7 +1,7 @@
 /** Shares this node's report with the other consoles, and keeps theirs. The time in each report also measures the clocks. */
 import type { ClockOffset } from '../../diagnosis/clock-problems.ts'
 import type { Context, Neighbours } from '../parts.ts'
-import type { Picture } from '../picture/picture.ts'
+import type { ClusterSnapshot } from '../snapshot/snapshot.ts'
 import type { WatchedNode } from './node-problems.ts'
 import type { NodeReport, OwnNodeWatch } from './own-node.ts'
 
@@ -47,8 +47,8 @@ export class NodeReports {
     return this.watchedMs < STARTING_MS
   }
 
-  /** The nodes of the picture, each with what its console says. */
-  nodesOf({ nodes }: Picture): WatchedNode[] {
+  /** The nodes of the snapshot, each with what its console says. */
+  nodesOf({ nodes }: ClusterSnapshot): WatchedNode[] {
     const { settings, clock } = this.#context
     const shared = this.#shared()
     const answering = this.#neighbours.answering()

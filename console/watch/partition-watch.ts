@@ -1,9 +1,9 @@
-/** Finds the problems of partitions. Changes of leaders show only from one picture to the next, so it remembers them for a while. */
+/** Finds the problems of partitions. Changes of leaders show only from one snapshot to the next, so it remembers them for a while. */
 import { nodeOfBroker } from '../../common/broker-ids.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { listed, replicaProblems, type PartitionFacts } from '../../diagnosis/partition-problems.ts'
 import { counted, namesOf } from '../../diagnosis/words.ts'
-import type { PartitionPicture, Picture, TopicPicture } from '../picture/picture.ts'
+import type { PartitionSnapshot, ClusterSnapshot, TopicSnapshot } from '../snapshot/snapshot.ts'
 import { NO_MEMORY, type Memory } from './memory.ts'
 import { isCurrent, type Scene } from './node-problems.ts'
 
@@ -11,7 +11,7 @@ const CHANGED_MS = 60_000
 const UNCLEAN_MS = 10 * 60_000
 /** A node that is back may take this long to catch up before that is a warning. */
 const CATCH_UP_MS = 5 * 60_000
-/** A node loses its leaderships while it is away. The picture may show that loss this much later. */
+/** A node loses its leaderships while it is away. The snapshot may show that loss this much later. */
 const SETTLE_MS = 10_000
 const UNCLEAN = {
   kind: 'unclean-election',
@@ -35,7 +35,7 @@ interface Stuck {
 
 export class PartitionWatch {
   readonly name = 'the partitions'
-  #topics: Picture['topics'] = new Map()
+  #topics: ClusterSnapshot['topics'] = new Map()
   #layout: unknown
   #brokers = ''
   #standing: Problem[] = []
@@ -60,17 +60,17 @@ export class PartitionWatch {
 
   /** `atMs` is monotonic. */
   problems(scene: Scene, atMs: number): Problem[] {
-    const { picture, nodes } = scene
+    const { picture: snapshot, nodes } = scene
     const ids = nodes.map(({ id }) => id)
     const serving = nodes.flatMap(({ brokers }) =>
       brokers.flatMap(({ id, isListed }) => (isListed ? [id] : [])),
     )
     for (const { id, brokers } of nodes)
-      if (isCurrent(picture) && brokers.some(({ isListed }) => !isListed)) this.#awayMs.set(id, atMs)
-    const layout = picture.layout ?? picture.topics
+      if (isCurrent(snapshot) && brokers.some(({ isListed }) => !isListed)) this.#awayMs.set(id, atMs)
+    const layout = snapshot.layout ?? snapshot.topics
     if (layout !== this.#layout || serving.join() !== this.#brokers) {
       this.#compare(scene, ids, atMs)
-      const odd = oddPartitions(picture.topics, ids)
+      const odd = oddPartitions(snapshot.topics, ids)
       this.#standing = replicaProblems(odd, { nodes: ids, brokers: new Set(serving) })
       const behind = new Set(
         odd.flatMap(({ replicas, inSync }) => replicas.filter((id) => !inSync.includes(id))),
@@ -79,7 +79,7 @@ export class PartitionWatch {
       this.#layout = layout
       this.#brokers = serving.join()
     }
-    this.#topics = picture.topics
+    this.#topics = snapshot.topics
     return [
       ...this.#standing.map((problem) => this.#whileCatchingUp(problem, scene, atMs)),
       ...this.#changedProblems(scene, atMs),
@@ -105,7 +105,7 @@ export class PartitionWatch {
           stuck.set(key, { mayLead: [...new Set([...mayLead, ...now.inSync])], leader: now.leader ?? leader })
         // A lower epoch belongs to a new topic of the same name.
         if (before === undefined || now.leader === null || now.leaderEpoch < before.leaderEpoch) continue
-        // While a partition has a leader, a replica can catch up and be elected between two pictures.
+        // While a partition has a leader, a replica can catch up and be elected between two snapshots.
         if (before.leader === null && !mayLead.includes(now.leader))
           unclean.push({ topic: name, index, leader: now.leader })
         if (leader !== null && isUnplanned(leader, before, now))
@@ -174,11 +174,11 @@ export class PartitionWatch {
   }
 }
 
-/** The return to the preferred leader is planned. So is a move of replicas, which may begin and end between two pictures. */
+/** The return to the preferred leader is planned. So is a move of replicas, which may begin and end between two snapshots. */
 function isUnplanned(
   former: number,
-  before: PartitionPicture,
-  { leader, replicas, move }: PartitionPicture,
+  before: PartitionSnapshot,
+  { leader, replicas, move }: PartitionSnapshot,
 ): boolean {
   const hasMoved = before.move !== null || move !== null || String(before.replicas) !== String(replicas)
   return leader !== former && leader !== replicas[0] && !hasMoved && replicas.includes(former)
@@ -186,7 +186,7 @@ function isUnplanned(
 
 /** Leaves out the partitions that are plainly well, which most are. A replica that is still being copied is not behind. */
 function oddPartitions(
-  topics: ReadonlyMap<string, TopicPicture>,
+  topics: ReadonlyMap<string, TopicSnapshot>,
   nodes: readonly number[],
 ): PartitionFacts[] {
   const odd: PartitionFacts[] = []

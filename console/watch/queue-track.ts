@@ -3,8 +3,8 @@ import { REDRIVE_SUFFIX } from '../../common/share-groups.ts'
 import { STILL_MS, type GroupLimits } from '../../diagnosis/group-problems.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { blockedProblem, unwrittenProblem, type QueueStatus } from '../../diagnosis/queue-problems.ts'
-import type { GroupPicture, OffsetPicture, Picture } from '../picture/picture.ts'
-import { queueStatusOf } from '../picture/totals.ts'
+import type { GroupSnapshot, OffsetSnapshot, ClusterSnapshot } from '../snapshot/snapshot.ts'
+import { queueStatusOf } from '../snapshot/totals.ts'
 
 const MAX_QUEUES = 1_000
 
@@ -18,11 +18,11 @@ export interface Growth {
 }
 
 /** `kafka-share-groups --redrive` notes in such a group which dead letters it has sent back. No worker reads for it. */
-export function isBookmark({ id, isQueue, members }: GroupPicture): boolean {
+export function isBookmark({ id, isQueue, members }: GroupSnapshot): boolean {
   return isQueue === true && members.length === 0 && id.endsWith(REDRIVE_SUFFIX)
 }
 
-export function queuesIn({ groups, isComplete, unreachable }: Picture): QueueStatus[] | undefined {
+export function queuesIn({ groups, isComplete, unreachable }: ClusterSnapshot): QueueStatus[] | undefined {
   if (!isComplete || unreachable !== null) return undefined
   return [...groups.values()]
     .filter((group) => group.isQueue && !isBookmark(group))
@@ -34,7 +34,7 @@ export function queuesIn({ groups, isComplete, unreachable }: Picture): QueueSta
 /** Without `before`, the counters may be of any age, so nothing has grown. Counters of 0 are not kept. */
 export function counted(
   before: readonly Counts[] | undefined,
-  { offsets }: GroupPicture,
+  { offsets }: GroupSnapshot,
 ): { counts: Counts[]; grown: Growth[] } {
   const former = new Map(before?.map((one) => [`${one[0]} ${one[1]}`, one]))
   const [counts, grown]: [Counts[], Growth[]] = [[], []]
@@ -57,18 +57,18 @@ function growthOf(before: number, now: number): number {
 }
 
 /** A busy group fills its window all the time. So it counts only while the start offset stays. */
-export function isBlocked({ queue, stillSinceMs }: OffsetPicture): boolean {
+export function isBlocked({ queue, stillSinceMs }: OffsetSnapshot): boolean {
   return queue?.isWindowFull === true && stillSinceMs !== null
 }
 
-export function hasUnwritten({ queue }: OffsetPicture): boolean {
+export function hasUnwritten({ queue }: OffsetSnapshot): boolean {
   return queue !== undefined && queue.pendingDeadLetters > 0 && queue.deadLetterError !== null
 }
 
 /** Names the first topic whose dead letters fail, or else the partition that has been held back for the longest time. */
 export function blockProblems(
   id: string,
-  offsets: readonly OffsetPicture[],
+  offsets: readonly OffsetSnapshot[],
   limits: Pick<GroupLimits, 'nowMs' | 'toolOptions'>,
 ): Problem[] {
   const unwritten = offsets.find(hasUnwritten)

@@ -5,7 +5,7 @@
 import { recreatedProblem } from '../../diagnosis/group-loss-problems.ts'
 import { MISSED_MS } from '../../diagnosis/group-problems.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
-import type { Picture, TopicPicture } from '../picture/picture.ts'
+import type { ClusterSnapshot, TopicSnapshot } from '../snapshot/snapshot.ts'
 
 /** The console may see the offsets go this long before their topic. */
 const TOGETHER_MS = 30_000
@@ -17,7 +17,7 @@ export interface Unread {
 }
 
 interface Entry extends Unread {
-  readonly former: TopicPicture
+  readonly former: TopicSnapshot
   readonly seenMs: number
 }
 
@@ -25,7 +25,7 @@ export class RecreatedTopics {
   readonly #entries = new Map<string, Entry>()
 
   /** `unread` has each topic that a group reads, also if no records wait there. */
-  problems(unread: readonly Unread[], topics: Picture['topics'], nowMs: number): Problem[] {
+  problems(unread: readonly Unread[], topics: ClusterSnapshot['topics'], nowMs: number): Problem[] {
     for (const one of unread) {
       const former = topics.get(one.topic)
       // A reset of a Streams application deletes its internal topics.

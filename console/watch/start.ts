@@ -1,4 +1,4 @@
-/** Keeps the findings of the cluster up to date: at each new picture, and once a second for what the nodes say of themselves. */
+/** Keeps the findings of the cluster up to date: at each new snapshot, and once a second for what the nodes say of themselves. */
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 
@@ -12,7 +12,7 @@ import type { Place } from '../../diagnosis/places.ts'
 import { getVersions } from '../api/cluster.ts'
 import { fields, handler } from '../http/handler.ts'
 import type { Changing, Context, Failure, Neighbours, Watch } from '../parts.ts'
-import type { Picture } from '../picture/picture.ts'
+import type { ClusterSnapshot } from '../snapshot/snapshot.ts'
 import { canSee, isGone, isMasked } from './blind-spots.ts'
 import { BucketWatch } from './bucket-watch.ts'
 import { Checks, type Check } from './check.ts'
@@ -36,13 +36,13 @@ import { type ErrorLine, withEvidence } from '../../diagnosis/evidence.ts'
 
 const TICK_MS = 1_000
 const BROKERS_EVERY_MS = 3_000
-/** Each look at the units starts a process. So they are read each second only for a while after the picture of this node has changed. */
+/** Each look at the units starts a process. So they are read each second only for a while after the snapshot of this node has changed. */
 const UNITS_EVERY_MS = 5_000
 const HURRY_MS = 15_000
 
 export function startWatch(
   context: Context,
-  picture: Changing<Picture>,
+  snapshot: Changing<ClusterSnapshot>,
   neighbours: Neighbours,
   sources: HostSources = thisHost,
   memory: Memory = NO_MEMORY,
@@ -54,7 +54,7 @@ export function startWatch(
   const own = settings.self && new OwnNodeWatch(settings.self, sources, clock, memory)
   const certificates =
     own === undefined && kafka.tls !== undefined
-      ? new ListenerCertificates(picture, kafka.tls, stopping.signal)
+      ? new ListenerCertificates(snapshot, kafka.tls, stopping.signal)
       : undefined
   const reports = new NodeReports(context, neighbours, own)
   const groups = new GroupWatch(context, memory, neighbours)
@@ -66,7 +66,7 @@ export function startWatch(
     {
       name: 'the nodes',
       problems: (now) => clusterProblems(now, toolTargetOf(kafka)),
-      looks: own ? looksAt(own, context, picture) : [],
+      looks: own ? looksAt(own, context, snapshot) : [],
     },
     new PartitionWatch(memory),
     new DiskWatch(),
@@ -93,8 +93,8 @@ export function startWatch(
 
   function find(): Finding[] {
     try {
-      const nodes = reports.nodesOf(picture.current)
-      scene = { place, picture: picture.current, nodes, self: settings.self?.id, nowMs: clock.now() }
+      const nodes = reports.nodesOf(snapshot.current)
+      scene = { place, picture: snapshot.current, nodes, self: settings.self?.id, nowMs: clock.now() }
       const problems = checks.problems(scene).map((problem) => hosts?.withCause(problem, scene) ?? problem)
       const findings = findingsOf(problems, place)
       if (isServing(scene.picture, findings)) own?.endBoot()
@@ -130,11 +130,11 @@ export function startWatch(
   }
 
   const versions = handler(getVersions, fields(), async (_, visit) => {
-    const nodes = (await visit.sight()).cluster ? reports.nodesOf(picture.current) : []
+    const nodes = (await visit.sight()).cluster ? reports.nodesOf(snapshot.current) : []
     return Object.fromEntries(nodes.map(({ id, report }) => [id, report?.brokers?.version]))
   })
 
-  const unsubscribe = picture.subscribe(update)
+  const unsubscribe = snapshot.subscribe(update)
   const cancel = repeat(clock, () => TICK_MS, update)
   update()
   return {
@@ -146,7 +146,7 @@ export function startWatch(
       return () => void listeners.delete(listener)
     },
     bucket: () => bucket.current,
-    queues: () => queuesIn(picture.current),
+    queues: () => queuesIn(snapshot.current),
     handlers: [
       ...[connect, mirror].flatMap((one) => one?.handler ?? []),
       ...(connect ? [connect.steering] : []),
@@ -174,7 +174,7 @@ export function startWatch(
   }
 }
 
-function isServing({ isComplete, nodes }: Picture, findings: readonly Finding[]): boolean {
+function isServing({ isComplete, nodes }: ClusterSnapshot, findings: readonly Finding[]): boolean {
   return (
     isComplete &&
     nodes.every(({ brokers }) => brokers.every(({ isListed, silence }) => isListed && silence === null)) &&
@@ -189,11 +189,15 @@ function placeOf({ settings: { place, nodes, stateFolder }, kafka }: Context): P
   return { kind: place, ...toolTargetOf(kafka) }
 }
 
-function looksAt(own: OwnNodeWatch, { settings, clock }: Context, picture: Changing<Picture>): Look[] {
+function looksAt(
+  own: OwnNodeWatch,
+  { settings, clock }: Context,
+  snapshot: Changing<ClusterSnapshot>,
+): Look[] {
   let signs = ''
   let changedMs = -Infinity
   const unitsEveryMs = (): number => {
-    const { nodes, quorum } = picture.current
+    const { nodes, quorum } = snapshot.current
     const isOwn = ({ id }: { readonly id: number }): boolean => id === settings.self?.id
     const serving = nodes.find(isOwn)?.brokers.map(({ isListed, silence }) => isListed && silence === null)
     const now = JSON.stringify([serving, quorum?.voters.find(isOwn)?.isAway])

@@ -4,7 +4,7 @@ import { CONSOLE } from '../../provision/cluster-file/console.ts'
 import { OUTPUT_FILES } from '../../provision/commands/host-layout.ts'
 import type { Node } from '../../provision/hosts/node.ts'
 import type { CompanionHost } from '../../provision/steps/companion.ts'
-import { readOn, wishesOn } from '../../provision/steps/companions/host.ts'
+import { readOn, desiredOn } from '../../provision/steps/companions/host.ts'
 import { lookAtCompanion } from '../../provision/steps/companions/look.ts'
 import { consoleInstaller } from '../../provision/steps/console.ts'
 import { workerInstaller } from '../../provision/steps/workers.ts'
@@ -30,7 +30,7 @@ export const ALL_OUTPUT_FILES = {
 export type LoggingUnit = keyof typeof ALL_OUTPUT_FILES
 export const readConsole = (node: Node) => readOn(node, CONSOLE)
 export const readWorker = (node: Node) => readOn(node, CONNECT)
-export const keptWishes = (hosts: Hosts) => wishesOn(consoleInstaller, hosts)
-export const keptWorkerWishes = (hosts: Hosts) => wishesOn(workerInstaller, hosts)
+export const keptWishes = (hosts: Hosts) => desiredOn(consoleInstaller, hosts)
+export const keptWorkerWishes = (hosts: Hosts) => desiredOn(workerInstaller, hosts)
 export const lookAtConsoles = lookAtCompanion.bind(undefined, consoleInstaller)
 export const lookAtWorkers = lookAtCompanion.bind(undefined, workerInstaller)

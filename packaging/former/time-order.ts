@@ -3,7 +3,7 @@ import type { Consumer, DeliveryCallback, ProducerRecord } from '../../client/ap
 import { earliestOf, type Input } from '../../streams/tasks/input.ts'
 import { sinksOf, type Subtopology, topicName } from '../../streams/topology/plan.ts'
 import type { RunningTask as Running } from '../../streams/runtime/running-task.ts'
-import type { Surroundings } from '../../streams/runtime/surroundings.ts'
+import type { StreamsContext } from '../../streams/runtime/context.ts'
 
 export * from '../../streams/runtime/running-task.ts'
 
@@ -27,7 +27,7 @@ export class TimeOrder {
   readonly #repartitions = new Map<string, { readonly writer: Subtopology; readonly ends: number[] }>()
   #tasks = new Map<Subtopology, RunningTask[]>()
 
-  constructor({ topology: { subtopologies }, settings }: Surroundings, consumer: Consumer) {
+  constructor({ topology: { subtopologies }, settings }: StreamsContext, consumer: Consumer) {
     this.#consumer = consumer
     this.#maxIdleMs = settings.maxIdleMs
     const usesTime = subtopologies.some(

@@ -7,12 +7,12 @@ import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { putFile } from '../commands/files.ts'
 import { MANAGED_FILE } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
-import { wishedIn } from '../cluster-file/companions/list.ts'
+import { desiredIn } from '../cluster-file/companions/list.ts'
 
 export async function putManaged({ host }: Node, file: ClusterFile): Promise<void> {
   const { users = {}, topics } = file
   const managed = {
-    managedUsers: [...wishedIn(file).map(({ companion }) => companion.user), ...Object.keys(users)],
+    managedUsers: [...desiredIn(file).map(({ companion }) => companion.user), ...Object.keys(users)],
     managedTopics: managedTopicsOf(topics),
   }
   await host.run(putFile(MANAGED_FILE, { owner: 'root:root', mode: '0644' }), {

@@ -107,7 +107,7 @@ export async function provisionHosts(
   target: HostsTarget,
   options: ChangingOptions,
 ): Promise<ProvisionHostsResult> {
-  await checkWishes(target)
+  await checkClientOptions(target)
   return withHosts(target, options, (nodes) =>
     whileRecorded(nodes, target, options, 'apply', async (run, roll) => {
       await run.refuseStaleFile()
@@ -173,13 +173,13 @@ export async function planHosts(
   target: HostsTarget,
   options: HostsOptions & { readonly verify?: boolean },
 ): Promise<HostsPlan> {
-  await checkWishes(target)
+  await checkClientOptions(target)
   return withHosts(target, options, async (nodes) => {
     const file = settingsOf(target)
     const run = await RecordedRun.on(nodes, target, options, 'plan')
     const undone = await run.undoneByFile()
     const hosts = await plannedHosts(nodes, target, options).catch((error: unknown) => {
-      // An outdated file is the likelier cause, and its cure comes first.
+      // An outdated file is the likelier cause, and its fix comes first.
       run.refuse(undone)
       throw error
     })
@@ -249,7 +249,7 @@ export async function restartHosts(
 }
 
 /** A mistake in a companion's files shows even if no host can be reached. */
-async function checkWishes(target: HostsTarget): Promise<void> {
+async function checkClientOptions(target: HostsTarget): Promise<void> {
   await wantedCompanions(target, (settingsOf(target).security ?? 'none') !== 'none')
 }
 

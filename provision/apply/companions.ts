@@ -17,7 +17,7 @@ import { presentHosts } from '../steps/present-hosts.ts'
 import type { RollOptions } from './roll.ts'
 import type { Companion } from '../cluster-file/companions/companion.ts'
 import { COMPANIONS, COMPANION_NAMES, type CompanionName } from '../cluster-file/companions/list.ts'
-import { readOn, wishesOn } from '../steps/companions/host.ts'
+import { readOn, desiredOn } from '../steps/companions/host.ts'
 import type { Installer } from '../steps/companions/installer.ts'
 import { INSTALLERS, wantedBy } from '../steps/companions/list.ts'
 import { lookAtCompanion } from '../steps/companions/look.ts'
@@ -103,7 +103,7 @@ async function lookAgain(
   refresh: Refresh,
 ): Promise<CompanionsLook> {
   const hosts = await asTheyAre(nodes, installer.companion)
-  const wishes = wishesOn(installer, hosts)
+  const wishes = desiredOn(installer, hosts)
   if (wishes === undefined && !(refresh.installs === true && installer.companion.isDefault))
     return NOTHING_DUE
   const isSecure = plannedMode(hosts[0]!.plan) !== 'none'

@@ -56,7 +56,7 @@ export async function refuseOtherHosts(
   const differences = [...renumbered, ...renamed, ...forgotten]
   if (differences.length === 0) return
   const there = (foreign[0] ?? known[0])?.cluster
-  const cures = [
+  const fixes = [
     ...(renumbered.length === 0
       ? []
       : [
@@ -76,7 +76,7 @@ export async function refuseOtherHosts(
     [
       `the hosts do not match ${file}. Nothing was changed.`,
       ...differences.map((one) => `  ${one}`),
-      ...cures,
+      ...fixes,
     ].join('\n'),
   )
 }

@@ -23,7 +23,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { useSecrets } from '../secrets/guard.ts'
 import { sourceSecretName } from '../secrets/mirror-source.ts'
 import { newestOf, parseSecrets } from '../secrets/service-secrets.ts'
-import { readOn, wishesOn } from '../steps/companions/host.ts'
+import { readOn, desiredOn } from '../steps/companions/host.ts'
 import { mirrorInstaller } from '../steps/companions/mirror.ts'
 import { releaseCan } from '../steps/files.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
@@ -57,9 +57,9 @@ export function withMirrorOnHosts<Result>(
       throw new ProvisionError(
         'the release on the hosts has no mirror. Nothing was changed. First: npm run provision -- upgrade',
       )
-    const wishes = wishesOn(mirrorInstaller, hosts)
+    const desired = desiredOn(mirrorInstaller, hosts)
     const secrets = newestOf(hosts.map(({ found }) => parseSecrets(found.secrets?.text ?? '')))
-    const source = wishes && secrets.get(sourceSecretName(wishes.from))?.text
+    const source = desired && secrets.get(sourceSecretName(desired.from))?.text
     const brokers = hosts.map(({ inventory }) => hostAndPort(inventory.address, 9092))
     const isEverywhere = hosts.every(({ found }) => found.unit !== undefined)
     return work({
@@ -67,13 +67,18 @@ export function withMirrorOnHosts<Result>(
       bootstrap: bootstrapOf(target.inventory),
       file: settingsOf(target).path,
       written: settingsOf(target).mirror,
-      installed: wishes && source ? { settings: wishes, source } : undefined,
+      installed: desired && source ? { settings: desired, source } : undefined,
       call(call, deed) {
         const run = () => callOn(asked, brokers, call, options.progress)
         return deed === undefined ? run() : withAudit(hosts, deed, options.progress, run)
       },
       install: (mirror) =>
-        install(target, { ...options, without: [...away.keys()] }, mirror, isEverywhere ? wishes : undefined),
+        install(
+          target,
+          { ...options, without: [...away.keys()] },
+          mirror,
+          isEverywhere ? desired : undefined,
+        ),
     })
   }
   return withHosts(target, options, onNodes, () => true)
@@ -130,7 +135,7 @@ async function withAudit<Name extends keyof Reports>(
   return answer!
 }
 
-/** `applied` are the wishes with which all hosts have the service. */
+/** `applied` is the desired state with which all hosts have the service. */
 async function install(
   target: HostsTarget,
   options: HostsOptions,

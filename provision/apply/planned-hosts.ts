@@ -162,8 +162,8 @@ async function preflight(
     nodes.map(async (node) => [node, await survey(node, { names })] as const),
   )
   const surveys = new Map(surveyed)
-  const wish = await wantedProcesses(nodes, file, surveys)
-  const brokers = await withOpenPorts(nodes, file, wish, { isSecure: security !== undefined, progress })
+  const request = await wantedProcesses(nodes, file, surveys)
+  const brokers = await withOpenPorts(nodes, file, request, { isSecure: security !== undefined, progress })
   const wanted = {
     ...nodeMemory(file),
     companionPorts: companionPorts(file).filter(({ companion }) => !companion.isDefault),

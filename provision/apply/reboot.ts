@@ -22,7 +22,7 @@ import { tellNowAndThen } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { CommandFailed, HostError, type Host } from '../ssh/host.ts'
 import { isForeign } from '../steps/companion.ts'
-import { awaitReady, readOn, wishesOn } from '../steps/companions/host.ts'
+import { awaitReady, readOn, desiredOn } from '../steps/companions/host.ts'
 import { INSTALLERS } from '../steps/companions/list.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
 import { nodesOf, type PlannedHost } from '../steps/services.ts'
@@ -173,9 +173,9 @@ async function awaitServing(
     const { companion } = installer
     if (companion.isDefault) continue
     const found = await readOn(node, companion)
-    const wishes = wishesOn(installer, [{ found }])
-    if (wishes !== undefined && found.unit !== undefined && !isForeign(companion, found))
-      await roll.progress.step(companion.name, () => awaitReady(installer, node, wishes))
+    const desired = desiredOn(installer, [{ found }])
+    if (desired !== undefined && found.unit !== undefined && !isForeign(companion, found))
+      await roll.progress.step(companion.name, () => awaitReady(installer, node, desired))
   }
   await roll.progress.step('clients', async (result) => {
     await checkClientAccess(all, node, await viewCluster(all[0]!, nodesOf(all)), roll)

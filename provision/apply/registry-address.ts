@@ -15,8 +15,8 @@ export async function registryOf(
   target: HostsTarget,
   hosts: readonly Node[],
 ): Promise<RegistryAddress | undefined> {
-  const wishes = SCHEMAS.wished(settingsOf(target))
-  if (wishes === undefined) return undefined
+  const desired = SCHEMAS.wished(settingsOf(target))
+  if (desired === undefined) return undefined
   const found = await Promise.all(hosts.map((host) => readOn(host, SCHEMAS)))
   if (found.every(({ unit }) => unit === undefined)) return undefined
   // The file stays when TLS ends.
@@ -25,9 +25,9 @@ export async function registryOf(
   )
   const protocol = chains.length > 0 ? 'https' : 'http'
   const urls = target.inventory.nodes.map(
-    ({ hostName, address }) => `${protocol}://${hostAndPort(hostName ?? address, wishes.port)}`,
+    ({ hostName, address }) => `${protocol}://${hostAndPort(hostName ?? address, desired.port)}`,
   )
-  if (wishes.tls || chains.length === 0) return { urls }
+  if (desired.tls || chains.length === 0) return { urls }
   // Each run issues the authority's certificate again, with the same name and key.
   const issuers = new Map(chains.map((chain) => [firstCertificate(chain.at(-1)!)?.subject, chain.at(-1)!]))
   // During `rotate-certs --new-ca`, clients must learn the next authority before the registry uses it.

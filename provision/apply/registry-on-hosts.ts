@@ -8,7 +8,7 @@ import type { HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
 import type { RegistryAnswer, RegistryCall } from '../on-host/registry-call.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { answers, readOn, wishesOn } from '../steps/companions/host.ts'
+import { answers, readOn, desiredOn } from '../steps/companions/host.ts'
 import { schemasInstaller } from '../steps/companions/schemas.ts'
 import type { HostsOptions } from './planned-hosts.ts'
 import { withHosts } from './with-hosts.ts'
@@ -56,8 +56,8 @@ function callOn({ host }: Node): Call {
 
 async function* readyAmong(nodes: readonly Node[]): AsyncGenerator<Node> {
   for (const node of nodes) {
-    const wishes = wishesOn(schemasInstaller, [{ found: await readOn(node, SCHEMAS) }])
-    if (wishes !== undefined && (await answers(SCHEMAS, node, wishes))) yield node
+    const desired = desiredOn(schemasInstaller, [{ found: await readOn(node, SCHEMAS) }])
+    if (desired !== undefined && (await answers(SCHEMAS, node, desired))) yield node
   }
 }
 

@@ -7,7 +7,7 @@ import { nodesMeant, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { isForeign } from '../steps/companion.ts'
-import { awaitReady, readOn, wishesOn } from '../steps/companions/host.ts'
+import { awaitReady, readOn, desiredOn } from '../steps/companions/host.ts'
 import { INSTALLERS } from '../steps/companions/list.ts'
 import type { UnitOnNode } from './apply-hosts.ts'
 import type { HostsOptions } from './planned-hosts.ts'
@@ -32,8 +32,8 @@ export function restartOnHosts(
       ({ inventory, found }) =>
         meant.includes(inventory.id) && found.unit !== undefined && !isForeign(companion, found),
     )
-    const wishes = wishesOn(installer, all)
-    if (having.length === 0 || wishes === undefined) {
+    const desired = desiredOn(installer, all)
+    if (having.length === 0 || desired === undefined) {
       throw new ProvisionError(
         `${title} is not installed on node ${meant.join(', ')}. Nothing was changed. If cluster.yaml asks for ${companion.atStake}: npm run provision -- apply`,
       )
@@ -53,7 +53,7 @@ export function restartOnHosts(
             assertLocked()
             await one.host.run(restartCompanion(companion))
             restarted.push({ node: one.inventory.id, unit })
-            await awaitReady(installer, one, wishesOn(installer, [one]) ?? wishes)
+            await awaitReady(installer, one, desiredOn(installer, [one]) ?? desired)
             result(`restarted ${unit}; it is ready`)
           })
         }

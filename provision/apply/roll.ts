@@ -94,7 +94,7 @@ export async function awaitSafe(
   hosts: readonly PlannedHost[],
   host: PlannedHost,
   { clock, acceptUnavailable }: RollOptions,
-  wish: 'restarted' | 'stopped' = 'restarted',
+  request: 'restarted' | 'stopped' = 'restarted',
 ): Promise<MetadataImage> {
   const deadline = clock.monotonicMs() + SAFE_TIMEOUT_MS
   const keysDeadline = clock.monotonicMs() + KEYS_TIMEOUT_MS
@@ -102,21 +102,21 @@ export async function awaitSafe(
     const { image, tree } = await viewCluster(hosts[0]!, nodesOf(hosts))
     if (image === undefined) {
       throw new ProvisionError(
-        `${host.host.name}: its broker was not ${wish}. The quorum does not answer, so no other broker could take over. ` +
+        `${host.host.name}: its broker was not ${request}. The quorum does not answer, so no other broker could take over. ` +
           'To start what is down: npm run provision -- start',
       )
     }
     if (acceptUnavailable) return image
     const found = disruptionsOf(host, image)
-    const lacks = await lacksInTheWay(hosts, host, { image, entries: tree?.entries ?? [] }, wish)
+    const lacks = await lacksInTheWay(hosts, host, { image, entries: tree?.entries ?? [] }, request)
     if (found.length + lacks.length === 0) return image
     if (lacks.length > 0 && clock.monotonicMs() > keysDeadline) {
       const { id } = host.inventory
       const goOn = 'Or pass --accept-unavailable to continue anyway'
-      throw new ProvisionError([keysRefusal(`node ${id} was not ${wish}`, lacks), goOn].join('\n'))
+      throw new ProvisionError([keysRefusal(`node ${id} was not ${request}`, lacks), goOn].join('\n'))
     }
     if (found.some(({ why }) => why === 'only copy' || clock.monotonicMs() > deadline)) {
-      throw new ProvisionError(refusal([host], found, wish))
+      throw new ProvisionError(refusal([host], found, request))
     }
     await clock.sleep(POLL_MS)
   }
@@ -137,12 +137,12 @@ export async function prepareRestart(
 export function refusal(
   hosts: readonly PlannedHost[],
   found: readonly Disruption[],
-  wish: 'restarted' | 'stopped' = 'restarted',
+  request: 'restarted' | 'stopped' = 'restarted',
 ): string {
   const nodes = hosts.map(({ inventory }) => inventory.id).join(', ')
   const lines = disruptionLines(found)
   return [
-    `node ${nodes} cannot be ${wish} without making partitions unavailable:`,
+    `node ${nodes} cannot be ${request} without making partitions unavailable:`,
     ...lines.slice(0, 20).map((line) => `  ${line}`),
     ...(lines.length > 20 ? [`  and ${lines.length - 20} more`] : []),
     'Add replicas (in the web UI, or with kafka-reassign-partitions) and wait until they are in sync, lower a min.insync.replicas that needs all replicas, or pass --accept-unavailable to continue anyway',

@@ -205,16 +205,16 @@ async function findRelease(
       return { node, isKept, ...commands.parseRelease(state.stdout) }
     }),
   )
-  const cure = 'To restore it, run this in its checkout: npm run provision -- upgrade'
+  const fix = 'To restore it, run this in its checkout: npm run provision -- upgrade'
   for (const { node, altered } of found) {
     if (altered.length > 0)
       throw new ProvisionError(
-        `${node.host.name}: release ${release} was altered (${altered.join(', ')}). ${cure}`,
+        `${node.host.name}: release ${release} was altered (${altered.join(', ')}). ${fix}`,
       )
   }
   const having = found.filter(({ present }) => present)
   const holder = (having.find(({ isKept }) => isKept) ?? having[0])?.node
-  if (holder === undefined) throw new ProvisionError(`release ${release} is missing on all hosts. ${cure}`)
+  if (holder === undefined) throw new ProvisionError(`release ${release} is missing on all hosts. ${fix}`)
   let fetched: Promise<Release> | undefined
   const send = async (node: Node): Promise<void> => {
     const due = await lookAtRelease(node, await (fetched ??= fetch(holder, release)), {

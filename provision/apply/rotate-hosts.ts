@@ -23,7 +23,7 @@ export interface RotatedCertificate {
   readonly what: string
 }
 
-export interface RotationWish {
+export interface RotationRequest {
   readonly newCa?: boolean
   readonly newUsersCa?: boolean
   /** The operator confirms that all clients trust the new authority. */
@@ -42,7 +42,7 @@ export interface Rotated {
 export async function rotateCertificatesOfHosts(
   target: HostsTarget,
   options: HostsOptions,
-  { newCa = false, newUsersCa = false, clientsReady = false }: RotationWish,
+  { newCa = false, newUsersCa = false, clientsReady = false }: RotationRequest,
 ): Promise<Rotated> {
   const [rotate, meant] = newUsersCa
     ? [replaceUsersAuthority, "replace the users' CA"]
@@ -98,3 +98,6 @@ async function refuseLiveNodes(
       'or switch the machine off.',
   )
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type RotationRequest as RotationWish }

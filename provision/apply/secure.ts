@@ -52,8 +52,12 @@ export interface Switch {
   readonly acceptDisconnects?: boolean
 }
 
-/** Without `wish`, adds security to a plain cluster, and never opens a secure one. Throws ProvisionError. */
-export function secureHosts(target: HostsTarget, options: ChangingOptions, wish?: Switch): Promise<Secured> {
+/** Without `request`, adds security to a plain cluster, and never opens a secure one. Throws ProvisionError. */
+export function secureHosts(
+  target: HostsTarget,
+  options: ChangingOptions,
+  request?: Switch,
+): Promise<Secured> {
   return withHosts(target, options, (nodes) =>
     whileRecorded(nodes, target, options, 'secure', async (run, roll) => {
       const present = await securityModeOn(nodes)
@@ -61,14 +65,14 @@ export function secureHosts(target: HostsTarget, options: ChangingOptions, wish?
         throw new ProvisionError(
           'there is no cluster on these hosts. A new cluster is secure from the start: npm run provision',
         )
-      if (wish !== undefined || present === 'required') {
+      if (request !== undefined || present === 'required') {
         run.applies(below('security'))
         // An earlier run may have ended before the consoles got their login.
         const prepare = (): Promise<unknown> => refreshCompanions(nodes, target, roll)
         const secured = await switchMode(
           nodes,
           target.clusterFile,
-          wish ?? { mode: 'required' },
+          request ?? { mode: 'required' },
           roll,
           prepare,
         )

@@ -136,10 +136,10 @@ export async function refuseUnlessSpare(
   hosts: readonly PlannedHost[],
   all: readonly PlannedNode[],
   roll: RollOptions,
-  wish: 'restarted' | 'stopped' = 'stopped',
+  request: 'restarted' | 'stopped' = 'stopped',
 ): Promise<void> {
   const { id } = host.inventory
-  if (isRunning(await unitState(host, BROKER_UNIT))) await awaitSafe(hosts, host, roll, wish)
+  if (isRunning(await unitState(host, BROKER_UNIT))) await awaitSafe(hosts, host, roll, request)
   // A node that is new in cluster.yaml has no member yet. If the quorum does not answer, stopping a member makes
   // nothing worse.
   const members = (await viewCluster(host, all)).members.filter(({ known }) => known !== undefined)
@@ -148,7 +148,7 @@ export async function refuseUnlessSpare(
   if (!isRunning(await unitState(host, QUORUM_UNIT))) return
   const nodes = others.length === 0 ? 'none' : `only node ${others.map(({ node }) => node).join(', ')}`
   throw new ProvisionError(
-    `node ${id} cannot be ${wish} without stopping the quorum: ${nodes} of its ${members.length} members would be left, and it needs a ` +
+    `node ${id} cannot be ${request} without stopping the quorum: ${nodes} of its ${members.length} members would be left, and it needs a ` +
       'majority. Start what is down first (npm run provision -- start), or pass --accept-unavailable to continue anyway. Nothing was changed on this node.',
   )
 }

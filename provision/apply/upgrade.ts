@@ -134,7 +134,7 @@ function isOfRelease({ step }: PlannedChange): boolean {
   return step === 'release' || step === 'units'
 }
 
-/** Companions get their release afterwards. Only edits of what cluster.yaml wishes of them are left. */
+/** Companions get their release afterwards. Only edits of their part of cluster.yaml are left. */
 function followsRelease({ step, pending: { kind, name, before } }: PlannedChange): boolean {
   const companion = companionNamed(step)
   if (companion === undefined) return false

@@ -34,8 +34,8 @@ export async function wantedProcesses(
   file: ClusterFile,
   surveys: Surveys = new Map(),
 ): Promise<WantedProcesses> {
-  const wish = file.broker.processes
-  const processes = wish === 'auto' ? ((await processesOn(nodes)) ?? processesOfRecords(surveys)) : wish
+  const request = file.broker.processes
+  const processes = request === 'auto' ? ((await processesOn(nodes)) ?? processesOfRecords(surveys)) : request
   if (processes === undefined) return { processes: automaticOn(surveys, file), isChosen: true }
   const problem = processesProblem(processes, limitsOf(nodes, file))
   if (problem === undefined) return { processes, isChosen: false }

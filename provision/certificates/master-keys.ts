@@ -215,7 +215,7 @@ async function write(file: string, text: string): Promise<void> {
   }
 }
 
-export interface KeyWish {
+export interface KeyRequest {
   readonly rotate?: boolean
   readonly retire?: boolean
 }
@@ -232,24 +232,31 @@ export interface KeyHolders {
  * Makes a key, rotates it, or retires its earlier versions. The control machine gets a version first and loses it last. So
  * after an interruption it has all versions that any broker has, and the next provisioning evens the brokers out.
  */
-export async function changeMasterKey(key: KeptKey, wish: KeyWish, holders: KeyHolders): Promise<KeptKey> {
-  if (key.isNew && (wish.rotate || wish.retire)) {
+export async function changeMasterKey(
+  key: KeptKey,
+  request: KeyRequest,
+  holders: KeyHolders,
+): Promise<KeptKey> {
+  if (key.isNew && (request.rotate || request.retire)) {
     throw new ProvisionError(
-      `${key.file} does not exist. For a new key, leave out --${wish.rotate ? 'rotate' : 'retire'}`,
+      `${key.file} does not exist. For a new key, leave out --${request.rotate ? 'rotate' : 'retire'}`,
     )
   }
-  if (wish.rotate || wish.retire) await assertShareable(key.clusterFolder, 'a change of a master key')
+  if (request.rotate || request.retire) await assertShareable(key.clusterFolder, 'a change of a master key')
   await holders.put(key, key)
   await key.save()
   let last = key
-  for (const next of wish.rotate ? key.rotation() : []) {
+  for (const next of request.rotate ? key.rotation() : []) {
     await next.save()
     await holders.put(next, next)
     last = next
   }
-  if (!wish.retire) return last
+  if (!request.retire) return last
   const retired = await key.retired(await holders.tree())
   await holders.put(retired, key)
   await retired.save()
   return retired
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type KeyRequest as KeyWish }

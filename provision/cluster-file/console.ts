@@ -62,7 +62,7 @@ export const CONSOLE = companion({
   hasOwnFindings: true,
   wished: ({ ui }): object | undefined => (ui?.enabled === false ? undefined : {}),
   memoryMiB: () => 512,
-  ports(_wishes, file) {
+  ports(_desired, file) {
     const { page, neighbours, consoleMetrics } = consolePorts(file)
     return [
       {

@@ -83,8 +83,8 @@ function changed(
     const index = nodes.items.findIndex((node) => isMap(node) && node.get('id') === id)
     if (index < 0) throw new ProvisionError(`${file} has no node ${id}. Nothing was changed`)
     const after = change.text(nodes, index)
-    const wish = changedAt(before, place, (list) => change.meaning(list as readonly unknown[], index))
-    if (after !== undefined && isDeepStrictEqual(meaningOf(after), wish)) return after
+    const request = changedAt(before, place, (list) => change.meaning(list as readonly unknown[], index))
+    if (after !== undefined && isDeepStrictEqual(meaningOf(after), request)) return after
   }
   throw new ProvisionError(
     `${file}: its layout is not one that node ${id} can be changed in by a program; change its entry under nodes by hand, and run ` +

@@ -29,7 +29,7 @@ export interface Answers {
   readonly size?: Size
 }
 
-export interface Surroundings {
+export interface WriteContext {
   /** The file to write. It must not exist yet. */
   readonly file: string
   /** Returns the address of a host name. */
@@ -44,7 +44,7 @@ export interface Written {
 }
 
 /** Throws UsageError, or ProvisionError if nothing could be written. */
-export async function writeClusterFile(answers: Answers, { file, resolve }: Surroundings): Promise<Written> {
+export async function writeClusterFile(answers: Answers, { file, resolve }: WriteContext): Promise<Written> {
   const machines = await machinesOf(answers, resolve)
   const absolute = path.resolve(file)
   const inCheckout = absolute.startsWith(CHECKOUT + path.sep)
@@ -71,7 +71,7 @@ export async function writeClusterFile(answers: Answers, { file, resolve }: Surr
 
 async function machinesOf(
   { nodes, aws, sshFrom, sessionManager, sshUser }: Answers,
-  resolve: Surroundings['resolve'],
+  resolve: WriteContext['resolve'],
 ): Promise<Machines> {
   if (nodes !== undefined && aws !== undefined) {
     throw new UsageError('--nodes names machines that exist, and --aws has others made: choose one')
@@ -104,7 +104,7 @@ async function machinesOf(
 }
 
 /** If a machine was given by its name, its clients use that name, too. */
-async function machineOf(node: string, resolve: Surroundings['resolve']): Promise<Machine> {
+async function machineOf(node: string, resolve: WriteContext['resolve']): Promise<Machine> {
   if (net.isIP(node) !== 0) return { address: node }
   const address = await resolve(node).catch((error: unknown) => {
     throw new ProvisionError(
@@ -157,3 +157,6 @@ function nextSteps(machines: Machines, file: string): Written['next'] {
     provision,
   ]
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type WriteContext as Surroundings }

@@ -154,7 +154,7 @@ export function lackText({ node, master, topics, reason }: KeyLack): string {
 }
 
 /** What the operator does about it. It restarts no broker. */
-export function cureOf({ master }: Pick<KeyLack, 'master'>): string {
+export function fixOf({ master }: Pick<KeyLack, 'master'>): string {
   if (isKeyFile(master)) return `npm run provision -- master-key ${master}`
   return `make the key service accept the brokers for ${master} again; they notice that by themselves (docs/security/topic-keys.md)`
 }
@@ -164,6 +164,9 @@ export function keysRefusal(what: string, lacks: readonly KeyLack[]): string {
   return [
     `${what}, because encrypted topics could become unavailable:`,
     ...lacks.slice(0, REFUSALS_LISTED).map((lack) => `  ${lackText(lack)}`),
-    ...new Set(lacks.slice(0, REFUSALS_LISTED).map((lack) => `To fix it: ${cureOf(lack)}`)),
+    ...new Set(lacks.slice(0, REFUSALS_LISTED).map((lack) => `To fix it: ${fixOf(lack)}`)),
   ].join('\n')
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { fixOf as cureOf }

@@ -24,7 +24,7 @@ import {
 import { CLUSTER_NAME, type LocalCluster } from './local-cluster.ts'
 import { unreadableIn, type UnreadableRecord } from '../../diagnosis/schema-problems.ts'
 
-interface Wished {
+interface DesiredService {
   readonly installer: Installer
   readonly wishes: object
 }
@@ -37,11 +37,11 @@ export interface LocalService extends Readiness {
 
 /** Starts, restarts and stops them as the file says. The brokers must run. Returns the changes. Throws ProvisionError. */
 export async function ensureCompanions(cluster: LocalCluster, progress: Progress): Promise<string[]> {
-  const all = await wishedHere(cluster)
+  const all = await desiredHere(cluster)
   const changes: string[] = []
   for (const companion of COMPANIONS) {
-    const [files, wished] = [cluster.companionFiles(companion), all.get(companion)]
-    if (wished === undefined) {
+    const [files, desired] = [cluster.companionFiles(companion), all.get(companion)]
+    if (desired === undefined) {
       await refuseRemoval(cluster, companion)
       if (await stopProcess(files)) changes.push(`stopped ${companion.title}`)
       if (!existsSync(files.wishes)) continue
@@ -52,7 +52,7 @@ export async function ensureCompanions(cluster: LocalCluster, progress: Progress
       continue
     }
     const started = await progress
-      .step(companion.name, () => settle(cluster, companion, wished))
+      .step(companion.name, () => settle(cluster, companion, desired))
       .catch((cause: Error) => {
         throw new ProvisionError(`the cluster runs, but ${cause.message}`, { cause })
       })
@@ -63,15 +63,15 @@ export async function ensureCompanions(cluster: LocalCluster, progress: Progress
 
 /** What `ensureCompanions` would do because of the file. */
 export async function planCompanions(cluster: LocalCluster): Promise<string[]> {
-  const all = await wishedHere(cluster)
+  const all = await desiredHere(cluster)
   const changes = COMPANIONS.map(async (companion) => {
-    const [files, wishes] = [cluster.companionFiles(companion), all.get(companion)?.wishes]
-    if (wishes === undefined) {
+    const [files, desired] = [cluster.companionFiles(companion), all.get(companion)?.wishes]
+    if (desired === undefined) {
       await refuseRemoval(cluster, companion)
       return (await runningProcess(files)) ? [`stop ${companion.title}`] : []
     }
     const isSettled =
-      (await textOf(files.wishes)) === JSON.stringify(wishes) && (await isReady(cluster, companion, wishes))
+      (await textOf(files.wishes)) === JSON.stringify(desired) && (await isReady(cluster, companion, desired))
     return isSettled ? [] : [`start ${companion.title}`]
   })
   return (await Promise.all(changes)).flat()
@@ -92,9 +92,9 @@ export async function stopCompanions(cluster: LocalCluster): Promise<void> {
 export async function localServices(cluster: LocalCluster): Promise<LocalService[]> {
   const found = COMPANIONS.map(async (companion) => {
     const files = cluster.companionFiles(companion)
-    const wishes = await readJson<object>(files.wishes)
-    if (wishes === undefined) return []
-    const health = await healthOf(cluster, companion, wishes)
+    const desired = await readJson<object>(files.wishes)
+    if (desired === undefined) return []
+    const health = await healthOf(cluster, companion, desired)
     const unreadable = unreadableIn(health ?? '')
     return [
       {
@@ -109,7 +109,9 @@ export async function localServices(cluster: LocalCluster): Promise<LocalService
 }
 
 /** Only a cluster with the file loads the schema and the installers, which takes a while. */
-export async function wishedHere({ servicesFile }: LocalCluster): Promise<ReadonlyMap<Listed, Wished>> {
+export async function desiredHere({
+  servicesFile,
+}: LocalCluster): Promise<ReadonlyMap<Listed, DesiredService>> {
   if (!existsSync(servicesFile)) return new Map()
   const { INSTALLERS } = await import('../steps/companions/list.ts')
   const { partOf } = await import('../cluster-file/cluster-file.ts')
@@ -131,7 +133,7 @@ export async function wishedHere({ servicesFile }: LocalCluster): Promise<Readon
 async function settle(
   cluster: LocalCluster,
   companion: Listed,
-  { installer, wishes }: Wished,
+  { installer, wishes }: DesiredService,
 ): Promise<boolean> {
   const { agreedSecrets, passwordOf, secretsText } = await import('../secrets/service-secrets.ts')
   const { ensureServiceUser } = await import('./users-local.ts')
@@ -166,17 +168,20 @@ async function settle(
   })
 }
 
-async function isReady(cluster: LocalCluster, companion: Listed, wishes: object): Promise<boolean> {
-  return (await healthOf(cluster, companion, wishes)) !== undefined
+async function isReady(cluster: LocalCluster, companion: Listed, desired: object): Promise<boolean> {
+  return (await healthOf(cluster, companion, desired)) !== undefined
 }
 
 /** What the companion says of itself. Undefined unless it is ready. */
 async function healthOf(
   cluster: LocalCluster,
   companion: Listed,
-  wishes: object,
+  desired: object,
 ): Promise<string | undefined> {
   if ((await runningProcess(cluster.companionFiles(companion))) === undefined) return undefined
-  const port = companion.healthPort?.(wishes)
+  const port = companion.healthPort?.(desired)
   return port === undefined ? '' : readMetrics(`http://127.0.0.1:${port}/health`).catch(() => undefined)
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { desiredHere as wishedHere }

@@ -36,8 +36,8 @@ import {
 } from './companion-process.ts'
 import { registryKeys } from '../cluster-file/companions/schemas.ts'
 import { registryPortHere } from './registry-local.ts'
-import { MIRROR, type MirrorWishes } from '../cluster-file/companions/mirror.ts'
-import { wishedHere } from './companions-local.ts'
+import { MIRROR, type DesiredMirror } from '../cluster-file/companions/mirror.ts'
+import { desiredHere } from './companions-local.ts'
 
 /** Not 8080, because a developer's own application usually wants that port. */
 const PAGE_PORT = 9080
@@ -127,8 +127,8 @@ async function settingsOf(cluster: LocalCluster, alerts = NO_ALERTS): Promise<Co
     ? await (await import('./users-local.ts')).wantedHere(cluster)
     : undefined
   // `ensureCompanions` reports a mistake in services.yaml.
-  const mirror = (await wishedHere(cluster).catch(() => undefined))?.get(MIRROR)?.wishes as
-    | MirrorWishes
+  const mirror = (await desiredHere(cluster).catch(() => undefined))?.get(MIRROR)?.wishes as
+    | DesiredMirror
     | undefined
   return {
     name: CLUSTER_NAME,

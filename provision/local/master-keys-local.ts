@@ -5,7 +5,7 @@ import path from 'node:path'
 
 import { MASTER_KEYS_FOLDER } from '../../broker/encryption/key-file.ts'
 import type { Entry } from '../../broker/metadata/store.ts'
-import { changeMasterKey, KeptKey, lostText, type KeyWish } from '../certificates/master-keys.ts'
+import { changeMasterKey, KeptKey, lostText, type KeyRequest } from '../certificates/master-keys.ts'
 import { dataKeysIn } from '../cluster/topic-keys.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { DueFile } from './certificates-local.ts'
@@ -25,7 +25,7 @@ export async function dueMasterKeys(cluster: LocalCluster): Promise<DueFile[]> {
 export function changeKeyHere(
   folder: string,
   name: string,
-  wish: KeyWish,
+  request: KeyRequest,
   progress = silentProgress,
 ): Promise<KeptKey> {
   return withFolderLock(folder, async () => {
@@ -33,7 +33,7 @@ export function changeKeyHere(
     const kept = KeptKey.in(cluster.folder, name)
     const key = await completed(cluster, kept)
     if (key === undefined) throw new ProvisionError(lostText(kept))
-    const changed = await changeMasterKey(key, wish, {
+    const changed = await changeMasterKey(key, request, {
       put: (next) => writing(cluster, () => put(cluster, next)),
       tree: () => treeOf(cluster),
     })

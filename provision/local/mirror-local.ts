@@ -7,7 +7,7 @@ import { createServer, type AddressInfo } from 'node:net'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { replaceFile } from '../apply/file-edit.ts'
 import type { MirrorSite } from '../apply/mirror-site.ts'
-import { MIRROR, type MirrorWishes } from '../cluster-file/companions/mirror.ts'
+import { MIRROR, type DesiredMirror } from '../cluster-file/companions/mirror.ts'
 import { withMirror } from '../cluster-file/edit.ts'
 import { callMirror } from '../on-host/mirror-call.ts'
 import { inLine } from '../operator/printable.ts'
@@ -16,7 +16,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { sourceSecretName } from '../secrets/mirror-source.ts'
 import { parseSecrets } from '../secrets/service-secrets.ts'
 import { readJson, runningProcess, textOf } from './companion-process.ts'
-import { ensureCompanions, wishedHere } from './companions-local.ts'
+import { ensureCompanions, desiredHere } from './companions-local.ts'
 import { ensureConsole } from './console-local.ts'
 import { withFolderLock } from './folder-lock.ts'
 import { CLUSTER_NAME, DEFAULT_PORT, presentCluster } from './local-cluster.ts'
@@ -31,16 +31,16 @@ export async function mirrorHere(folder: string, progress: Progress): Promise<Mi
       `the cluster in ${cluster.folder} does not run. To start it: npm run provision -- start`,
     )
   const [file, files] = [cluster.servicesFile, cluster.companionFiles(MIRROR)]
-  const written = (await wishedHere(cluster)).get(MIRROR)?.wishes as MirrorWishes | undefined
-  const wishes = await readJson<MirrorWishes>(files.wishes)
+  const written = (await desiredHere(cluster)).get(MIRROR)?.wishes as DesiredMirror | undefined
+  const desired = await readJson<DesiredMirror>(files.wishes)
   const source =
-    wishes && parseSecrets((await textOf(files.secrets)) ?? '').get(sourceSecretName(wishes.from))?.text
+    desired && parseSecrets((await textOf(files.secrets)) ?? '').get(sourceSecretName(desired.from))?.text
   return {
     cluster: CLUSTER_NAME,
     bootstrap: cluster.bootstrap,
     file,
     written,
-    installed: wishes && source ? { settings: wishes, source } : undefined,
+    installed: desired && source ? { settings: desired, source } : undefined,
     call: async (call) =>
       callMirror(await cluster.route(), call, (line) => progress.line(`  ${inLine(line)}`)),
     install: ({ settings }) =>

@@ -1,17 +1,17 @@
 /** Reaches the schema registry of the cluster on this machine. */
 import path from 'node:path'
 
-import { SCHEMAS, type SchemasWishes } from '../cluster-file/companions/schemas.ts'
+import { SCHEMAS, type DesiredRegistry } from '../cluster-file/companions/schemas.ts'
 import type { RegistryAnswer, RegistryCall } from '../on-host/registry-call.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { runningProcess } from './companion-process.ts'
 import { type LocalCluster, presentCluster } from './local-cluster.ts'
-import { wishedHere } from './companions-local.ts'
+import { desiredHere } from './companions-local.ts'
 
 /** Undefined unless services.yaml asks for a registry. `ensureCompanions` reports a mistake in that file. */
 export async function registryPortHere(cluster: LocalCluster): Promise<number | undefined> {
-  const all = await wishedHere(cluster).catch(() => undefined)
-  return (all?.get(SCHEMAS)?.wishes as SchemasWishes | undefined)?.port
+  const all = await desiredHere(cluster).catch(() => undefined)
+  return (all?.get(SCHEMAS)?.wishes as DesiredRegistry | undefined)?.port
 }
 
 /** Throws ProvisionError if no registry runs. */

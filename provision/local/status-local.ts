@@ -31,7 +31,7 @@ import { versionIn } from '../../diagnosis/samples.ts'
 import { readAllMetrics, readMetrics, readSymptoms } from '../../common/http/read-metrics.ts'
 import type { SymptomFacts } from '../watch/symptoms.ts'
 import type { MirrorStatus } from '../../common/mirror.ts'
-import { MIRROR, type MirrorWishes } from '../cluster-file/companions/mirror.ts'
+import { MIRROR, type DesiredMirror } from '../cluster-file/companions/mirror.ts'
 import { mirrorStatusIn, mirrorText } from '../../diagnosis/mirror-problems.ts'
 import { readJson } from './companion-process.ts'
 
@@ -240,11 +240,11 @@ async function mirrorStatusOf(
   cluster: LocalCluster,
   services: readonly LocalService[],
 ): Promise<LocalStatus['mirror']> {
-  const wishes = await readJson<MirrorWishes>(cluster.companionFiles(MIRROR).wishes)
-  if (wishes === undefined) return undefined
+  const desired = await readJson<DesiredMirror>(cluster.companionFiles(MIRROR).wishes)
+  if (desired === undefined) return undefined
   // Otherwise the mirror of another cluster may have the port.
   if (!services.some(({ name, isReady }) => name === MIRROR.name && isReady)) return null
-  return readMetrics(`http://127.0.0.1:${wishes.port}/status`).then(mirrorStatusIn, () => null)
+  return readMetrics(`http://127.0.0.1:${desired.port}/status`).then(mirrorStatusIn, () => null)
 }
 
 async function imageOf(cluster: LocalCluster): Promise<MetadataImage | undefined> {

@@ -32,7 +32,7 @@ const WELL_TIMEOUT_MS = 30_000
  */
 export async function awaitWell(
   hosts: readonly PlannedHost[],
-  wish: string,
+  request: string,
   { clock }: Pick<RollOptions, 'clock'>,
 ): Promise<ClusterView & { readonly image: MetadataImage }> {
   const nodes = await runningNodes(hosts)
@@ -43,7 +43,7 @@ export async function awaitWell(
   } catch (error) {
     if (!(error instanceof ProvisionError)) throw error
     throw new ProvisionError(
-      `${wish} only when all other nodes are healthy. Nothing was changed. To start what is down: npm run provision -- start\n` +
+      `${request} only when all other nodes are healthy. Nothing was changed. To start what is down: npm run provision -- start\n` +
         `  ${error.message}`,
     )
   }

@@ -1,4 +1,4 @@
-/** Computes the settings of a node's console, from what cluster.yaml wishes and from the settings of the node's broker. The functions are pure. */
+/** Computes the settings of a node's console, from cluster.yaml and from the settings of the node's broker. The functions are pure. */
 import { BROKER_STEP } from '../../broker/config/node-brokers.ts'
 import { metricsSocketUrl } from '../../common/http/read-metrics.ts'
 import type { AlertSettings } from '../../console/alerts/settings.ts'
@@ -32,7 +32,7 @@ import {
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { storageTopicsOf } from './connect-rights.ts'
 import { plannedMode, processesOf, type NodePlan } from './plan.ts'
-import { wishedIn } from '../cluster-file/companions/list.ts'
+import { desiredIn } from '../cluster-file/companions/list.ts'
 import { registryKeys, SCHEMAS } from '../cluster-file/companions/schemas.ts'
 import { MIRROR } from '../cluster-file/companions/mirror.ts'
 
@@ -40,7 +40,7 @@ import { MIRROR } from '../cluster-file/companions/mirror.ts'
  * What cluster.yaml says of the console. The hosts keep a copy. So a verb that only changes addresses or certificates can update the
  * consoles, and apply no edit of the file.
  */
-export interface ConsoleWishes {
+export interface DesiredConsole {
   /** `tls` is true for the operator's own certificate. */
   readonly ui: Omit<UiSettings, 'from' | 'tls'> & { readonly tls?: true }
   readonly alerts: Partial<AlertSettings>
@@ -72,14 +72,14 @@ export const CREDENTIALS = { secrets: 'secrets.json', certificate: 'page.pem' } 
 
 const CLIENT_PORT = 9092
 
-export function wishesOf(file: ClusterFile, trust?: string | null): ConsoleWishes {
+export function desiredConsole(file: ClusterFile, trust?: string | null): DesiredConsole {
   const { from: _, tls, ...ui } = file.ui ?? {}
   const { page, neighbours, consoleMetrics } = consolePorts(file)
   const workers = connectOf(file)
   const registry = SCHEMAS.wished(file)
   const mirror = MIRROR.wished(file)
   const signOn = signOnOf(file)
-  const services = wishedIn(file).flatMap(({ companion, wishes }) => {
+  const services = desiredIn(file).flatMap(({ companion, wishes }) => {
     const port = companion.hasOwnFindings ? undefined : companion.healthPort?.(wishes)
     return port === undefined ? [] : [{ name: companion.name, healthUrl: `http://127.0.0.1:${port}/health` }]
   })
@@ -102,7 +102,7 @@ export function wishesOf(file: ClusterFile, trust?: string | null): ConsoleWishe
   }
 }
 
-export function consoleSettingsOf(wishes: ConsoleWishes, facts: ConsoleFacts): ConsoleSettings {
+export function consoleSettingsOf(desired: DesiredConsole, facts: ConsoleFacts): ConsoleSettings {
   const { plan, known } = facts
   const { id, address } = plan.node
   const nodes = joinedNodes(facts)
@@ -110,16 +110,16 @@ export function consoleSettingsOf(wishes: ConsoleWishes, facts: ConsoleFacts): C
   const brokersOf = (node: number): ExpectedNode['brokers'] =>
     ports.map((port, index) => ({ id: node + index * BROKER_STEP, port }))
   const isSecure = plannedMode(plan) !== 'none'
-  const { neighbours, metrics } = wishes.ports
+  const { neighbours, metrics } = desired.ports
   return {
     name: facts.cluster,
     place: 'hosts',
     kafka: {
-      ...clientSettingsOf(CONSOLE_USER, wishes, facts),
-      ...registryKeys(wishes.registryPort, isSecure),
+      ...clientSettingsOf(CONSOLE_USER, desired, facts),
+      ...registryKeys(desired.registryPort, isSecure),
     },
     visitorsLogIn: isSecure,
-    web: webSettingsOf(wishes, plan),
+    web: webSettingsOf(desired, plan),
     nodes: nodes.map((node) => ({
       id: node.id,
       address: node.address,
@@ -133,15 +133,15 @@ export function consoleSettingsOf(wishes: ConsoleWishes, facts: ConsoleFacts): C
       brokerMetricsUrls: brokersOf(id).map((broker) => metricsSocketUrl(METRICS_SOCKETS_FOLDER, broker.id)),
       ...(metrics !== undefined && { metricsListener: { host: address, port: metrics } }),
       plannedFile: PLANNED_FILE,
-      ...(wishes.services && { services: wishes.services }),
+      ...(desired.services && { services: desired.services }),
     },
-    ...(wishes.connect && { connect: wishes.connect }),
-    ...(wishes.mirror && { mirror: wishes.mirror }),
-    ...(wishes.proxy && { proxy: wishes.proxy }),
+    ...(desired.connect && { connect: desired.connect }),
+    ...(desired.mirror && { mirror: desired.mirror }),
+    ...(desired.proxy && { proxy: desired.proxy }),
     managedUsers: [CONSOLE_USER],
     managedFile: MANAGED_FILE,
-    alerts: { channels: {}, rules: {}, ...wishes.alerts },
-    ...(wishes.ui.canary === false && { canary: false }),
+    alerts: { channels: {}, rules: {}, ...desired.alerts },
+    ...(desired.ui.canary === false && { canary: false }),
     stateFolder: CONSOLE_STATE_LINK,
     secretsFile: CREDENTIALS.secrets,
   }
@@ -150,11 +150,11 @@ export function consoleSettingsOf(wishes: ConsoleWishes, facts: ConsoleFacts): C
 /** The settings of a companion's client, without its login. */
 export function clientSettingsOf(
   clientId: string,
-  wishes: Pick<ConsoleWishes, 'trust'>,
+  desired: Pick<DesiredConsole, 'trust'>,
   facts: Pick<ConsoleFacts, 'nodes' | 'plan' | 'trust'>,
 ): Record<string, string> {
   const isSecure = plannedMode(facts.plan) !== 'none'
-  const { trust = facts.trust } = wishes
+  const { trust = facts.trust } = desired
   return {
     'bootstrap.servers': bootstrapServersOf(facts),
     'client.id': clientId,
@@ -174,7 +174,7 @@ export function bootstrapServersOf(facts: Pick<ConsoleFacts, 'nodes' | 'plan'>):
     .join(',')
 }
 
-export function webSettingsOf({ ui, ports, signOn }: ConsoleWishes, { node }: NodePlan): WebSettings {
+export function webSettingsOf({ ui, ports, signOn }: DesiredConsole, { node }: NodePlan): WebSettings {
   const host = pageHostOf(ui)
   const url = ui.url === undefined ? undefined : new URL(ui.url)
   const names = [url?.hostname, node.hostName, ...(ui.names ?? [])].filter((name) => name !== undefined)
@@ -200,7 +200,7 @@ function sshTo({ sshUser, sshHost, sshPort }: InventoryNode): string {
 }
 
 /** Describes each change that lets more people see or do something. `before` is undefined for hosts without a console. */
-export function weakenedBy(before: ConsoleWishes | undefined, after: ConsoleWishes): string[] {
+export function weakenedBy(before: DesiredConsole | undefined, after: DesiredConsole): string[] {
   const [was, is] = [before?.ui ?? {}, after.ui]
   const rank = (role: unknown): number => ROLES.findIndex((known) => known === role)
   const isWider =
@@ -233,3 +233,6 @@ export function weakenedBy(before: ConsoleWishes | undefined, after: ConsoleWish
       'other machines can read the metrics without authentication, with the names of topics and groups',
   ].filter((text) => text !== false)
 }
+
+/** @deprecated The names up to 0.5.0. */
+export { type DesiredConsole as ConsoleWishes, desiredConsole as wishesOf }

@@ -69,6 +69,6 @@ export interface Difference extends Omit<Found, 'done'> {
 }
 
 export function describeDifference(node: number, step: string, pending: Pending): Difference {
-  const { carryOut: _cure, withRestart: _when, restarts: _why, makesKey: _key, done, ...found } = pending
+  const { carryOut: _fix, withRestart: _when, restarts: _why, makesKey: _key, done, ...found } = pending
   return { node, step, ...found, what: done }
 }

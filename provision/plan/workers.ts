@@ -13,15 +13,15 @@ import { storageTopicsOf, type Grant } from './connect-rights.ts'
 import { bootstrapServersOf, type ConsoleFacts } from './console.ts'
 import { registryKeys } from '../cluster-file/companions/schemas.ts'
 
-/** What cluster.yaml says of the workers. The hosts keep a copy, for the same reason as of `ConsoleWishes`. */
-export interface WorkerWishes {
+/** What cluster.yaml says of the workers. The hosts keep a copy, for the same reason as of `DesiredConsole`. */
+export interface DesiredWorkers {
   readonly memoryMiB: number
   readonly port: number
   readonly settings: Properties
   /** The text of each file, by its name. */
   readonly plugins: Readonly<Record<string, string>>
   readonly grants: readonly Grant[]
-  /** These two are as in `ConsoleWishes`. */
+  /** These two are as in `DesiredConsole`. */
   readonly registryPort?: number
   readonly trust?: string | null
 }
@@ -39,7 +39,7 @@ export function asCredential(file: string): string {
 
 /** `login` is undefined on a cluster without security. */
 export function workerSettingsOf(
-  wishes: WorkerWishes,
+  desired: DesiredWorkers,
   facts: Pick<ConsoleFacts, 'nodes' | 'plan'>,
   login: Properties | undefined,
 ): Properties {
@@ -51,11 +51,11 @@ export function workerSettingsOf(
     ),
     ...(login && { 'security.protocol': 'SASL_SSL', ...login }),
     ...(login &&
-      wishes.trust !== null && {
+      desired.trust !== null && {
         'ssl.truststore.type': 'PEM',
         'ssl.truststore.location': CONNECT_FILES.trust,
       }),
-    listeners: `http://127.0.0.1:${wishes.port}`,
+    listeners: `http://127.0.0.1:${desired.port}`,
     'rest.advertised.host.name': `node-${facts.plan.node.id}`,
     'rest.users.file': asCredential(CONNECT_FILES.restUsers),
     'config.providers': 'file',
@@ -63,9 +63,9 @@ export function workerSettingsOf(
     'config.providers.file.param.allowed.paths': asCredential(CONNECT_FILES.references),
     'plugin.path': CONNECT_PLUGINS,
     // The worker's password must not go to a registry that the operator names.
-    ...(!('schema.registry.url' in wishes.settings) &&
-      registryKeys(wishes.registryPort, login !== undefined)),
-    ...groupSettingsOf(wishes.settings),
+    ...(!('schema.registry.url' in desired.settings) &&
+      registryKeys(desired.registryPort, login !== undefined)),
+    ...groupSettingsOf(desired.settings),
   }
 }
 
@@ -103,3 +103,6 @@ export function keysForWorkers(name: string, keys: Properties): Properties {
 export function asWritten(value: string): string {
   return value.replaceAll(REFERENCE_START, '${secret:')
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type DesiredWorkers as WorkerWishes }

@@ -8,7 +8,7 @@ import { AUTHORITY, fingerprintOf, kindOf, USERS_AUTHORITY, type Kind } from './
 import { hasKey, joinedTeam, namesOf, type Person, type Team } from './label.ts'
 import { hasReplaced, type Version } from './merge.ts'
 import { readSealed, removedEarlier, secretsFileOf } from './secrets-file.ts'
-import { cure, type Cure, run, say } from '../../diagnosis/steps.ts'
+import { fix, type Fix, run, say } from '../../diagnosis/steps.ts'
 
 /** `older`: the other place has replaced this copy. `other`: the two copies differ, and neither has replaced the other. */
 export type Copy = 'yes' | 'no' | 'older' | 'other'
@@ -42,7 +42,7 @@ export interface InUse {
   readonly wrapping?: readonly { readonly master: string; readonly masterVersion: string }[]
 }
 
-export interface Risk extends Cure {
+export interface Risk extends Fix {
   readonly kind: 'secret-in-one-place' | 'secret-missing' | 'secrets-file-unusable'
   readonly problem: string
   readonly cause: string
@@ -107,7 +107,7 @@ export function inOnePlace({ file, folder, state, people, secrets, returned }: C
       { kind: 'secrets-file-unusable', problem, cause, why, ...run('npm run provision -- secrets sync') },
     ]
   }
-  const risk = (problem: string, cause: string, advice: Cure): Risk[] => {
+  const risk = (problem: string, cause: string, advice: Fix): Risk[] => {
     const why = 'a lost CA means new settings for every client. A lost key can make records unreadable.'
     return [{ kind: 'secret-in-one-place', problem, cause, why, ...advice }]
   }
@@ -152,7 +152,7 @@ function missing({ file, folder, secrets }: Copies, inUse: InUse): Risk[] {
     problem: `${what} is neither in ${folder} nor in ${path.basename(file)}`,
     cause: 'another machine has made it, or it is lost.',
     why,
-    ...cure`on the machine that has it: [[npm run provision -- secrets add YOUR-NAME]], and push. If it is lost: [[npm run provision -- ${verb}]]`,
+    ...fix`on the machine that has it: [[npm run provision -- secrets add YOUR-NAME]], and push. If it is lost: [[npm run provision -- ${verb}]]`,
   })
   return [
     ...(lacks(AUTHORITY, inUse.authorities)
@@ -185,7 +185,7 @@ function missing({ file, folder, secrets }: Copies, inUse: InUse): Risk[] {
   ]
 }
 
-function unusable(problem: string, advice: Cure): Risk {
+function unusable(problem: string, advice: Fix): Risk {
   const [cause, why] = [
     'a merge, an editor or a disk has changed it.',
     'a fresh clone may get no secrets from it.',

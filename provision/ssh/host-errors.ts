@@ -23,10 +23,10 @@ export class CommandFailed extends HostError {
   constructor(host: string, command: Command, output: Output) {
     const ended = output.exitCode === null ? 'was killed' : `failed with exit code ${output.exitCode}`
     const said = (output.stderr.trim() || output.stdout.trim()).split('\n').slice(-5).join('\n  ')
-    const cure = output.stderr.includes(NO_SPACE)
+    const fix = output.stderr.includes(NO_SPACE)
       ? '\n  A file system there is full. Find it with df -h, free some space, and run this again.'
       : ''
-    super(`${host}: ${summary(command)} ${ended}${said === '' ? '' : `:\n  ${said}`}${cure}`)
+    super(`${host}: ${summary(command)} ${ended}${said === '' ? '' : `:\n  ${said}`}${fix}`)
     this.output = output
   }
 }

@@ -75,7 +75,7 @@ export function commonest<T>(copies: readonly T[]): T | undefined {
 }
 
 /** The authorities of the operator's own certificate for clients, as PEM. Null stands for the system's authorities. */
-export async function wishedTrust(
+export async function desiredTrust(
   { tls }: ClusterFile,
   isSecure: boolean,
 ): Promise<{ trust?: string | null }> {
@@ -154,3 +154,6 @@ export function jsonIn<T>(file: Pick<ReadFile, 'text'> | undefined): Partial<T> 
     return undefined
   }
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { desiredTrust as wishedTrust }

@@ -12,8 +12,8 @@ import {
   consoleSettingsOf,
   weakenedBy,
   webSettingsOf,
-  wishesOf,
-  type ConsoleWishes,
+  desiredConsole,
+  type DesiredConsole,
 } from '../plan/console.ts'
 import {
   secretName,
@@ -24,12 +24,12 @@ import {
 } from '../secrets/service-secrets.ts'
 import { CONSOLE_GRANTS } from '../users/service-users.ts'
 import { readOwnCertificate } from './client-certificates.ts'
-import { jsonIn, jsonText, wishedTrust } from './companion.ts'
+import { jsonIn, jsonText, desiredTrust } from './companion.ts'
 import type { Installer, Wanted } from './companions/installer.ts'
 
 export const CONSOLE_UNIT_FILE = CONSOLE.unitFile
 
-export type WantedConsoles = Wanted<ConsoleWishes>
+export type WantedConsoles = Wanted<DesiredConsole>
 
 export const consoleInstaller: Installer<WantedConsoles> = {
   companion: CONSOLE,
@@ -37,9 +37,9 @@ export const consoleInstaller: Installer<WantedConsoles> = {
   wanted: wantedConsoles,
   isOff: ({ ui }) => ui.enabled === false,
   grants: ({ connect }) => [...CONSOLE_GRANTS, ...(connect ? toRead(connect.statusTopic) : [])],
-  files(wishes, place) {
+  files(desired, place) {
     const nodes = jsonIn<ConsoleSettings>(place.found.settings)?.nodes
-    const settings = consoleSettingsOf(wishes, { ...place, known: Array.isArray(nodes) ? nodes : [] })
+    const settings = consoleSettingsOf(desired, { ...place, known: Array.isArray(nodes) ? nodes : [] })
     // A console from before single sign-on would warn of that part.
     const ofSignOn =
       Object.keys(textsOf(place.secrets, 'clientSecrets')).length > 0 ? (['clientSecrets'] as const) : []
@@ -49,9 +49,11 @@ export const consoleInstaller: Installer<WantedConsoles> = {
       { name: CONSOLE.settingsFile, text: jsonText(settings), shownAs: 'the settings of the console' },
     ]
   },
-  certificate(wishes, { plan }) {
-    const { tls, names } = webSettingsOf(wishes, plan)
-    return tls && { names: names.map((name) => name.replaceAll(/[[\]]/g, '')), isOwn: wishes.ui.tls === true }
+  certificate(desired, { plan }) {
+    const { tls, names } = webSettingsOf(desired, plan)
+    return (
+      tls && { names: names.map((name) => name.replaceAll(/[[\]]/g, '')), isOwn: desired.ui.tls === true }
+    )
   },
   digested: (releaseId, template, [secrets, settings]) =>
     [
@@ -91,14 +93,14 @@ export async function wantedConsoles(target: HostsTarget, isSecure: boolean): Pr
   ]
   return {
     ...target.inventory,
-    wishes: wishesOf(file, (await wishedTrust(file, isSecure)).trust),
+    wishes: desiredConsole(file, (await desiredTrust(file, isSecure)).trust),
     certificate: ui.tls && (await readOwnCertificate(ui.tls, 'ui.tls')),
     secrets: await secretsInFolder(clusterFolder(file), names),
   }
 }
 
 function missingSecrets(
-  { ui, alerts, signOn }: ConsoleWishes,
+  { ui, alerts, signOn }: DesiredConsole,
   secrets: KeptSecrets,
   isSecure: boolean,
   image: MetadataImage | undefined,

@@ -33,7 +33,7 @@ export async function usedBy({ host }: Node): Promise<HostReleases> {
 type Texts = Pick<NodePlan, 'serverProperties' | 'quorumConfig' | 'units'>
 
 /** What the other nodes and cluster.yaml add to the knowledge of one node. */
-export interface Surroundings {
+export interface HostContext {
   /** A node that has used the release, and still has it. Default: the node itself. */
   readonly holder?: Node
   readonly known?: KnownKeys
@@ -52,7 +52,7 @@ export async function keptHost(
   places: readonly PlannedNode[],
   used: HostReleases,
   release: string,
-  { holder = node, known, unreached, addsMetrics = false }: Surroundings = {},
+  { holder = node, known, unreached, addsMetrics = false }: HostContext = {},
 ): Promise<PlannedHost> {
   const can = (feature: string): Promise<boolean> => releaseCan(holder.host, release, feature)
   const isOwn = holder === node || (await hasKept(node, used, release))
@@ -133,3 +133,6 @@ async function presentSettings(node: Node): Promise<ReadonlyMap<string, string>>
     `${node.host.name}: ${CONFIG_FILES[BROKER_UNIT]} is missing or has no listeners. First run: npm run provision -- apply`,
   )
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type HostContext as Surroundings }

@@ -16,7 +16,7 @@ export async function lacksInTheWay(
   hosts: readonly PlannedHost[],
   host: PlannedHost,
   { image, entries }: { readonly image: MetadataImage; readonly entries: readonly Entry[] },
-  wish: 'restarted' | 'stopped',
+  request: 'restarted' | 'stopped',
 ): Promise<KeyLack[]> {
   if (!needsKeys(image, entries)) return []
   const holders = await Promise.all(
@@ -24,16 +24,16 @@ export async function lacksInTheWay(
   )
   const lacks = keyLacks(image, entries, holders)
   // To stop a node that lacks a key gives its partitions to the others.
-  if (wish === 'stopped') return lacks.filter(({ node }) => node !== host.inventory.id)
+  if (request === 'stopped') return lacks.filter(({ node }) => node !== host.inventory.id)
   const lacking = hosts.filter(({ inventory }) => lacks.some(({ node }) => node === inventory.id))
-  const cured = await Promise.all(
+  const fixed = await Promise.all(
     lacking.map(async (one) => ((await getsOtherSettings(one)) ? one.inventory.id : undefined)),
   )
-  return lacks.filter(({ node }) => !cured.includes(node))
+  return lacks.filter(({ node }) => !fixed.includes(node))
 }
 
 /**
- * Whether a restart changes how the broker reaches its keys. That may be the cure, such as a new token. If it is not, the first
+ * Whether a restart changes how the broker reaches its keys. That may be the fix, such as a new token. If it is not, the first
  * node that restarts still lacks the key, and stops the run.
  */
 async function getsOtherSettings(host: PlannedHost): Promise<boolean> {

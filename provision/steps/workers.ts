@@ -6,7 +6,7 @@ import { CONNECT } from '../cluster-file/connectors.ts'
 import { askWorker, firstWorker } from '../cluster/worker-calls.ts'
 import { CONNECT_FILES, CONNECT_PLUGINS } from '../commands/host-layout.ts'
 import { isRunning } from '../commands/units.ts'
-import { workerSettingsOf, type WorkerWishes } from '../plan/workers.ts'
+import { workerSettingsOf, type DesiredWorkers } from '../plan/workers.ts'
 import { passwordOf, textsOf } from '../secrets/service-secrets.ts'
 import { on } from './companion.ts'
 import type { Besides, CompanionFile, HostPlace, Installer, Scene, Wanted } from './companions/installer.ts'
@@ -20,7 +20,7 @@ import {
   type Connectors,
 } from './connectors.ts'
 
-export interface WantedWorkers extends Wanted<WorkerWishes> {
+export interface WantedWorkers extends Wanted<DesiredWorkers> {
   /** Without them, the connectors stay as they are. */
   readonly connectors?: Connectors
   readonly warnings?: readonly string[]
@@ -51,9 +51,9 @@ export const workerInstaller: Installer<WantedWorkers> = {
   },
 }
 
-function files(wishes: WorkerWishes, place: HostPlace): CompanionFile[] {
+function files(desired: DesiredWorkers, place: HostPlace): CompanionFile[] {
   const { secrets, trust, login } = place
-  const settings = workerSettingsOf(wishes, place, login)
+  const settings = workerSettingsOf(desired, place, login)
   const hidden = { isSecret: true, shownAs: 'secrets of the worker' } as const
   return [
     {
@@ -66,12 +66,12 @@ function files(wishes: WorkerWishes, place: HostPlace): CompanionFile[] {
       ? [
           {
             name: nameOf(CONNECT_FILES.trust),
-            text: wishes.trust ?? trust,
+            text: desired.trust ?? trust,
             shownAs: "the brokers' authorities",
           },
         ]
       : []),
-    ...Object.entries(wishes.plugins).map(([name, text]) => ({
+    ...Object.entries(desired.plugins).map(([name, text]) => ({
       name: nameOf(`${CONNECT_PLUGINS}/${name}`),
       text,
     })),

@@ -63,7 +63,7 @@ export async function explainAccess(
     if (!allowed) explanation.push('A rule that denies outweighs all others. kafka-acls --remove removes it.')
   } else if (reason === 'super user') explanation.push('The user is in the setting super.users.')
   else if (allowed) explanation.push('It has no ACLs, and allow.everyone.if.no.acl.found is true.')
-  else explanation.push('No rule allows it.', ...cureFor(file, question))
+  else explanation.push('No rule allows it.', ...fixFor(file, question))
   const hosts = question.host === '*' ? [...new Set(acls.map(({ host }) => host))] : []
   const others = hosts.filter((host) => decide(acls, { ...question, host }, options).allowed !== allowed)
   if (others.length > 0)
@@ -71,7 +71,7 @@ export async function explainAccess(
   return { allowed, rule: acl ?? null, explanation }
 }
 
-function cureFor(file: UsersFile, question: Question): string[] {
+function fixFor(file: UsersFile, question: Question): string[] {
   const { user, name } = question
   if (user === 'ANONYMOUS')
     return ['The client does not log in. Give it a user: npm run provision -- add-user NAME']

@@ -17,11 +17,11 @@ import {
   type ClientLogin,
   type Connection,
   type Mechanism,
-  type TokenWishes,
+  type TokenOptions,
 } from './snippets.ts'
 import { demandSecurity, isSecure, noSuchUser, type UserCluster } from './user-cluster.ts'
 
-export interface Wishes extends TokenWishes {
+export interface ClientOptions extends TokenOptions {
   readonly client: Client
   /** By default, SCRAM-SHA-512 for a password. */
   readonly mechanism?: Mechanism
@@ -59,9 +59,9 @@ interface Who {
 export async function connectAs(
   cluster: UserCluster,
   named: string | undefined,
-  wishes: Wishes,
+  options: ClientOptions,
 ): Promise<ClientSettings> {
-  if (!isSecure(cluster)) return connect(cluster, { name: named ?? 'app', user: {} }, wishes)
+  if (!isSecure(cluster)) return connect(cluster, { name: named ?? 'app', user: {} }, options)
   const names = Object.keys(cluster.file.users ?? {})
   const name = named ?? (names.length === 1 ? names[0] : undefined)
   if (name === undefined) {
@@ -73,17 +73,21 @@ export async function connectAs(
   }
   const user = entryOf(cluster.file, name)
   if (user === undefined && !(await cluster.image()).credentials.has(name)) throw noSuchUser(cluster, name)
-  return connect(cluster, { name, user: user ?? {} }, wishes)
+  return connect(cluster, { name, user: user ?? {} }, options)
 }
 
 /** A user who logs in by certificate gets a new one. */
-export async function connect(cluster: UserCluster, who: Who, wishes: Wishes): Promise<ClientSettings> {
-  const { client } = wishes
-  const listener = checkWishes(cluster, who.user, wishes)
+export async function connect(
+  cluster: UserCluster,
+  who: Who,
+  options: ClientOptions,
+): Promise<ClientSettings> {
+  const { client } = options
+  const listener = checkClientOptions(cluster, who.user, options)
   const bootstrap = cluster.bootstrap[listener]!
   const extraPorts = extraPortsOf(bootstrap, processesOf(cluster.properties))
   const trust = isSecure(cluster) ? await cluster.trust() : undefined
-  const login = await loginOf(cluster, who, wishes)
+  const login = await loginOf(cluster, who, options)
   const { groups = [], admin = false } = withGroup(who.name, who.user)
   const registry = await cluster.registry?.()
   const group = exampleOf(groups, who.name)
@@ -133,7 +137,7 @@ function exampleOf([pattern = '*']: readonly string[], otherwise: string): strin
 async function loginOf(
   cluster: UserCluster,
   { name, user, password }: Who,
-  { mechanism = 'SCRAM-SHA-512', scope, audience }: Wishes,
+  { mechanism = 'SCRAM-SHA-512', scope, audience }: ClientOptions,
 ): Promise<ClientLogin> {
   if (!isSecure(cluster)) return { by: 'nothing' }
   if (user.login === 'oauth' || mechanism === 'OAUTHBEARER') return { by: 'oauth', scope, audience }
@@ -143,10 +147,10 @@ async function loginOf(
 }
 
 /** Returns the name of the listener. Throws ProvisionError if the user cannot connect in this way. */
-export function checkWishes(
+export function checkClientOptions(
   cluster: UserCluster,
   { login = 'password' }: UserSettings,
-  { client, mechanism, listener, scope, audience }: Wishes,
+  { client, mechanism, listener, scope, audience }: ClientOptions,
 ): string {
   const { properties, file } = cluster
   if (mechanism !== undefined) {
@@ -187,3 +191,6 @@ export function checkWishes(
     `there is no listener ${chosen} for this client. Choose one of: ${fitting.join(', ')}`,
   )
 }
+
+/** @deprecated The names up to 0.5.0. */
+export { type ClientOptions as Wishes, checkClientOptions as checkWishes }

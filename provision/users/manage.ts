@@ -18,7 +18,7 @@ import type { UserSettings } from '../cluster-file/security.ts'
 import { quote } from '../commands/shell.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { securityModeOf } from '../plan/security.ts'
-import { checkWishes, connect, type ClientSettings, type Wishes } from './connect.ts'
+import { checkClientOptions, connect, type ClientSettings, type ClientOptions } from './connect.ts'
 import { rightsDifferences, topicDifferences, usesPassword, type Change } from './differences.ts'
 import { newEntry, newTopicRemarks, topicsToCreate } from './new-user.ts'
 import { aclsByUser, entryOf, rulesText } from './rights.ts'
@@ -40,7 +40,7 @@ export interface Credentials extends ClientSettings, Changed {
   readonly remarks?: readonly string[]
 }
 
-export interface PasswordWishes extends Wishes {
+export interface PasswordOptions extends ClientOptions {
   /** By default, a random one. */
   readonly password?: string | undefined
 }
@@ -50,7 +50,7 @@ export async function addUser(
   cluster: UserCluster,
   name: string,
   given: UserSettings,
-  wishes: PasswordWishes,
+  options: PasswordOptions,
 ): Promise<Credentials> {
   demandSecurity(cluster)
   const { file } = cluster
@@ -58,16 +58,16 @@ export async function addUser(
   if (image.credentials.has(name)) refuseOwnUser(cluster, name)
   const copied = (await cluster.copiedAcls?.(image)) ?? NONE_COPIED
   const listed = entryOf(file, name)
-  const wanted = isDeepStrictEqual(listed, given) ? given : newEntry(name, given, wishes.client)
+  const wanted = isDeepStrictEqual(listed, given) ? given : newEntry(name, given, options.client)
   refuseExisting(cluster, image, name, wanted, copied)
   const user = listed ?? wanted
-  if (wishes.password !== undefined) demandPasswordLogin(name, user)
-  checkWishes(cluster, user, wishes)
+  if (options.password !== undefined) demandPasswordLogin(name, user)
+  checkClientOptions(cluster, user, options)
   if (listed === undefined)
     await cluster.edit((text) => withUser(text, name, user, path.basename(file.path), file.environment))
   const exists = (topic: string): boolean => image.topics.has(topic)
   const topics = topicsToCreate(file, user).filter((topic) => !exists(topic))
-  const credentials = await admit(cluster, name, user, wishes, [
+  const credentials = await admit(cluster, name, user, options, [
     ...rightsDifferences(name, user, aclsByUser(image).get(name), copied),
     ...topics.flatMap((topic) => topicDifferences(topic, file.topics?.[topic] ?? {})),
   ])
@@ -114,7 +114,7 @@ export function addFirstUser(cluster: UserCluster, name: string): Promise<Creden
 export async function resetPassword(
   cluster: UserCluster,
   name: string,
-  wishes: PasswordWishes,
+  options: PasswordOptions,
 ): Promise<Credentials> {
   demandSecurity(cluster)
   refuseOwnUser(cluster, name)
@@ -122,7 +122,7 @@ export async function resetPassword(
   const user = entryOf(cluster.file, name) ?? (image.credentials.has(name) ? {} : undefined)
   if (user === undefined) throw noSuchUser(cluster, name)
   demandPasswordLogin(name, user)
-  const credentials = await admit(cluster, name, user, wishes, [])
+  const credentials = await admit(cluster, name, user, options, [])
   return { ...credentials, remarks: tokenRemarks(image, name) }
 }
 
@@ -147,14 +147,14 @@ async function admit(
   cluster: UserCluster,
   name: string,
   user: UserSettings,
-  wishes: PasswordWishes,
+  options: PasswordOptions,
   others: readonly Change[],
 ): Promise<Credentials> {
   // Hexadecimal digits need no escaping in any client's settings.
   const made =
-    usesPassword(user) && wishes.password === undefined ? randomBytes(16).toString('hex') : undefined
-  const password = made ?? wishes.password
-  const settings = await connect(cluster, { name, user, password: made }, wishes)
+    usesPassword(user) && options.password === undefined ? randomBytes(16).toString('hex') : undefined
+  const password = made ?? options.password
+  const settings = await connect(cluster, { name, user, password: made }, options)
   const changes = password === undefined ? others : [...others, await passwordChange(name, password)]
   const unconfirmed = await cluster.change(changes)
   return {
@@ -229,3 +229,6 @@ export async function removeUser(cluster: UserCluster, name: string): Promise<Re
     remarks.push(`${name} is still in the setting super.users. Remove the name there.`)
   return { user: name, changes: changes.map(({ done }) => done), unconfirmed, remarks }
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type PasswordOptions as PasswordWishes }

@@ -26,12 +26,12 @@ interface PasswordLogin {
 }
 
 /** What a client asks the issuer of tokens for. The values must match TOKEN_PARAMETER. */
-export interface TokenWishes {
+export interface TokenOptions {
   readonly scope?: string | undefined
   readonly audience?: string | undefined
 }
 
-interface OauthLogin extends TokenWishes {
+interface OauthLogin extends TokenOptions {
   readonly by: 'oauth'
 }
 
@@ -186,7 +186,7 @@ function examples(
 
 /** The further fields of the form with which a client asks for a token. */
 function formFields(
-  { scope, audience }: TokenWishes,
+  { scope, audience }: TokenOptions,
   field: (name: string, value: string) => string,
 ): string {
   const given = Object.entries({ scope, audience })
@@ -327,12 +327,12 @@ sasl.oauthbearer.client.secret=\${${CLIENT_SECRET}:?}`,
   ]
 }
 
-const javascriptToken = (wishes: TokenWishes): string => `
+const javascriptToken = (options: TokenOptions): string => `
 async function token() {
   const { ${TOKEN_URL}, ${CLIENT_ID}, ${CLIENT_SECRET} } = process.env
   const response = await fetch(${TOKEN_URL}, {
     method: 'POST',
-    body: new URLSearchParams({ grant_type: 'client_credentials', client_id: ${CLIENT_ID}, client_secret: ${CLIENT_SECRET}${formFields(wishes, (name, value) => `, ${name}: '${value}'`)} }),
+    body: new URLSearchParams({ grant_type: 'client_credentials', client_id: ${CLIENT_ID}, client_secret: ${CLIENT_SECRET}${formFields(options, (name, value) => `, ${name}: '${value}'`)} }),
     signal: AbortSignal.timeout(10_000),
   })
   if (!response.ok) throw new Error(\`the issuer gave no token: \${response.status}\`)
@@ -458,7 +458,7 @@ function javascriptTls(field: string, { login, trust }: Connection): Lines {
   ]
 }
 
-const pythonToken = (wishes: TokenWishes): string => `from urllib.parse import urlencode
+const pythonToken = (options: TokenOptions): string => `from urllib.parse import urlencode
 from urllib.request import urlopen
 
 from kafka.net.sasl.oauth import AbstractTokenProvider
@@ -469,7 +469,7 @@ class Tokens(AbstractTokenProvider):
         form = {
             "grant_type": "client_credentials",
             "client_id": os.environ["${CLIENT_ID}"],
-            "client_secret": os.environ["${CLIENT_SECRET}"],${formFields(wishes, (name, value) => `\n            "${name}": "${value}",`)}
+            "client_secret": os.environ["${CLIENT_SECRET}"],${formFields(options, (name, value) => `\n            "${name}": "${value}",`)}
         }
         with urlopen(os.environ["${TOKEN_URL}"], urlencode(form).encode(), timeout=10) as response:
             return json.load(response)["access_token"]
@@ -566,13 +566,13 @@ function quix(connection: Connection): Lines {
   ]
 }
 
-const goToken = (wishes: TokenWishes): string => `
+const goToken = (options: TokenOptions): string => `
 func kafkaToken(context.Context) (oauth.Auth, error) {
 	client := http.Client{Timeout: 10 * time.Second}
 	response, err := client.PostForm(os.Getenv("${TOKEN_URL}"), url.Values{
 		"grant_type":    {"client_credentials"},
 		"client_id":     {os.Getenv("${CLIENT_ID}")},
-		"client_secret": {os.Getenv("${CLIENT_SECRET}")},${formFields(wishes, (name, value) => `\n\t\t${`"${name}":`.padEnd(17)}{"${value}"},`)}
+		"client_secret": {os.Getenv("${CLIENT_SECRET}")},${formFields(options, (name, value) => `\n\t\t${`"${name}":`.padEnd(17)}{"${value}"},`)}
 	})
 	if err != nil {
 		return oauth.Auth{}, err
@@ -652,3 +652,6 @@ function goMechanism({ mechanism, user, password }: PasswordLogin): string {
     ? `plain.${auth}.AsMechanism()`
     : `scram.${auth}.AsSha${mechanism.slice(-3)}Mechanism()`
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type TokenOptions as TokenWishes }

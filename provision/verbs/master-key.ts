@@ -2,11 +2,11 @@
 import { Argument, InvalidArgumentError, Option } from 'commander'
 
 import { isKeyFile } from '../../broker/config/keys/broker-encryption.ts'
-import type { KeptKey, KeyWish } from '../certificates/master-keys.ts'
+import type { KeptKey, KeyRequest } from '../certificates/master-keys.ts'
 import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
 import { clusterNameOption, verb } from './verb.ts'
 
-export const masterKey = verb<KeyWish>({
+export const masterKey = verb<KeyRequest>({
   name: 'master-key',
   summary: 'create, repair or rotate a master key for topics with encryption.key',
   description:
@@ -20,13 +20,13 @@ export const masterKey = verb<KeyWish>({
     ),
     clusterNameOption(),
   ],
-  async hosts({ target, ...options }, wish, [name]) {
+  async hosts({ target, ...options }, request, [name]) {
     const { changeKeyOfHosts } = await import('../apply/master-key-hosts.ts')
-    return outcomeOf(await changeKeyOfHosts(target, options, name!, wish), wish)
+    return outcomeOf(await changeKeyOfHosts(target, options, name!, request), request)
   },
-  async local({ folder, progress }, wish, [name]) {
+  async local({ folder, progress }, request, [name]) {
     const { changeKeyHere } = await import('../local/master-keys-local.ts')
-    return outcomeOf(await changeKeyHere(folder, name!, wish, progress), wish)
+    return outcomeOf(await changeKeyHere(folder, name!, request, progress), request)
   },
 })
 
@@ -37,7 +37,7 @@ function parseName(text: string): string {
   )
 }
 
-function outcomeOf({ name, file, retiredFile, versions }: KeptKey, { rotate, retire }: KeyWish): Outcome {
+function outcomeOf({ name, file, retiredFile, versions }: KeptKey, { rotate, retire }: KeyRequest): Outcome {
   const [latest] = versions.keys()
   const next = rotate
     ? `They wrap all data keys with it within a minute. Then: npm run provision -- master-key ${name} --retire`

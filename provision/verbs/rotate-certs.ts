@@ -3,16 +3,16 @@ import { Option } from 'commander'
 
 import { EXIT_CODES } from '../operator/outcome.ts'
 import { clusterNameOption, verb, withoutOption } from './verb.ts'
-import type { Rotated, RotationWish } from '../apply/rotate-hosts.ts'
+import type { Rotated, RotationRequest } from '../apply/rotate-hosts.ts'
 
-type Wish = RotationWish & { readonly repair?: true }
+type Flags = RotationRequest & { readonly repair?: true }
 
 const WAITS_FOR_CLIENTS =
   'The hosts trust the new CA, but the brokers still show their old certificates. Clients must learn the new CA first.'
 const USERS_NEED_CERTIFICATES =
   'Each user with login: certificate now needs a new certificate: npm run provision -- connect USER'
 
-export const rotateCerts = verb<Wish>({
+export const rotateCerts = verb<Flags>({
   name: 'rotate-certs',
   summary: 'renew the certificates of the quorum and the brokers',
   description:
@@ -35,20 +35,20 @@ export const rotateCerts = verb<Wish>({
     withoutOption(),
     clusterNameOption(),
   ],
-  async hosts({ target, ...options }, wish) {
+  async hosts({ target, ...options }, request) {
     const { rotateCertificatesOfHosts } = await import('../apply/rotate-hosts.ts')
     const { repairCertificatesOfHosts } = await import('../recovery/repair-certificates.ts')
-    const rotated = await (wish.repair === true ? repairCertificatesOfHosts : rotateCertificatesOfHosts)(
+    const rotated = await (request.repair === true ? repairCertificatesOfHosts : rotateCertificatesOfHosts)(
       target,
       options,
-      wish,
+      request,
     )
     const { changes, end, lost } = rotated
     return {
       exitCode: EXIT_CODES.done,
       text: [
         ...changes.map(({ node, what }) => `  node ${node}: ${what}`),
-        ...whatNext(rotated, wish, options.without ?? []),
+        ...whatNext(rotated, request, options.without ?? []),
       ].join('\n'),
       json: {
         ok: true,
@@ -62,7 +62,7 @@ export const rotateCerts = verb<Wish>({
   local: { instead: 'npm run provision renews its certificates, if it has any' },
 })
 
-function whatNext({ changes, end, lost }: Rotated, wish: Wish, without: readonly number[]): string[] {
+function whatNext({ changes, end, lost }: Rotated, request: Flags, without: readonly number[]): string[] {
   const nodes = [
     ...lost.map(
       (id) =>
@@ -74,14 +74,14 @@ function whatNext({ changes, end, lost }: Rotated, wish: Wish, without: readonly
         `For an empty machine in its place: npm run provision -- replace-node --node ${id}`,
     ),
   ]
-  if (wish.repair === true) {
+  if (request.repair === true) {
     const did =
       changes.length === 0
         ? 'No certificate file needs a repair.'
         : 'If a service is down: npm run provision -- start'
     return [did, ...nodes]
   }
-  if (wish.newUsersCa === true) return [USERS_NEED_CERTIFICATES, ...nodes]
+  if (request.newUsersCa === true) return [USERS_NEED_CERTIFICATES, ...nodes]
   if (end === 'done') return nodes
   const steps = [
     'Give each client its new snippet, which has both CAs: npm run provision -- connect USER',

@@ -50,16 +50,16 @@ export const secure = verb<SecureOptions>({
     clusterNameOption(),
   ],
   async hosts({ target, without = [], ...options }, { acceptUnavailable = false, ...flags }) {
-    const wish = switchOf(flags)
+    const request = switchOf(flags)
     // A node that is left out could come back without security, and would then let everybody in.
-    const needsAll = wish?.mode !== 'optional'
+    const needsAll = request?.mode !== 'optional'
     if (needsAll && without.length > 0)
       throw new UsageError('secure needs all nodes. --without works only with --allow-plain')
     const { secureHosts } = await import('../apply/secure.ts')
     const result = await secureHosts(
       target,
       { ...options, acceptUnavailable, ...(!needsAll && { without }) },
-      wish,
+      request,
     )
     const changes = result.changes.map(({ node, step, what }) => `  node ${node}, ${step}: ${what}`)
     return {

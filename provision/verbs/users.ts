@@ -26,7 +26,7 @@ import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
 import { createProgress, silentProgress, type Progress } from '../operator/progress.ts'
 import { UsageError } from '../operator/provision-error.ts'
 import type { Question } from '../users/access.ts'
-import type { Wishes } from '../users/connect.ts'
+import type { ClientOptions } from '../users/connect.ts'
 import type { Credentials } from '../users/manage.ts'
 import { CLIENT_NAMES, MECHANISMS, PASSWORD, TOKEN_PARAMETER } from '../users/snippets.ts'
 import type { UserCluster } from '../users/user-cluster.ts'
@@ -74,7 +74,7 @@ export function userVerb<O extends object>({
   return verb<O>({ ...parts, options: [...options, clusterNameOption()], hosts: action, local: action })
 }
 
-interface PasswordOptions extends Wishes {
+interface PasswordOptions extends ClientOptions {
   readonly passwordStdin?: true
 }
 
@@ -177,7 +177,7 @@ export const removeUser = userVerb({
   },
 })
 
-export const connect = userVerb<Wishes & { readonly output?: string }>({
+export const connect = userVerb<ClientOptions & { readonly output?: string }>({
   name: 'connect',
   summary: 'print the client configuration',
   description:
@@ -191,11 +191,11 @@ export const connect = userVerb<Wishes & { readonly output?: string }>({
     new Option('--output <file>', 'write the settings into a file that only you can read'),
   ],
   locks: false,
-  async perform(withCluster, { output, ...wishes }, [name], progress) {
+  async perform(withCluster, { output, ...options }, [name], progress) {
     // Users of OAuth have the widest choice of names.
     if (name !== undefined) await checkUser(name, { login: 'oauth' })
     const { connectAs } = await import('../users/connect.ts')
-    const settings = await withCluster((cluster) => connectAs(cluster, name, wishes))
+    const settings = await withCluster((cluster) => connectAs(cluster, name, options))
     for (const line of extraPortsLines(settings.extraPorts)) progress.line(line)
     if (output === undefined) warnOfNpm(progress)
     else await writePrivately(output, `${settings.snippet}\n`)

@@ -52,7 +52,7 @@ export function backupProblems(node: SeenNode): Problem[] {
   const reason = backups.lastLine === '' ? backups.service.result : inLine(backups.lastLine, MAX_REASON_CHARS)
   const failure = `the last backup on node ${node.id} failed: ${reason}; ${newestBackupText(ageMs)}`
   if (hasFailed(node) && !hasPassed(node))
-    return [{ kind: 'backup-failed', node, text: failure, ...cureOf(node, reason) }]
+    return [{ kind: 'backup-failed', node, text: failure, ...fixOf(node, reason) }]
   const { active, activeSinceMs = 0, seenMs = 0 } = timers?.[BACKUP_TIMER] ?? {}
   if (active !== 'active') return []
   const problems = oldBackupProblems(node, { ageMs, dueForMs: seenMs - activeSinceMs })
@@ -96,7 +96,7 @@ export function rotationProblems(node: SeenNode): Problem[] {
   return [{ kind: 'logrotate-missing', node, text: `logrotate is not installed on node ${node.id}` }]
 }
 
-function cureOf({ ssh, host }: SeenNode, reason: string): Partial<Problem> {
+function fixOf({ ssh, host }: SeenNode, reason: string): Partial<Problem> {
   if (host.backups?.isWritable !== false || reason.includes('ENOSPC')) return {}
   const { owner, mode } = BACKUP_ACCESS
   const repair = `sudo mkdir -p ${BACKUP_FOLDER}; sudo chown -hR ${owner} ${BACKUP_FOLDER}; sudo -u ${USER} chmod ${mode} ${BACKUP_FOLDER}`

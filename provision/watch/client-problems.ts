@@ -8,14 +8,14 @@ import { BROKERS } from '../plan/security.ts'
 import { isSeen, type ClusterFacts } from './facts.ts'
 import type { Problem, ProblemKind } from '../../diagnosis/known-problems.ts'
 import { companionOfUser } from '../cluster-file/companions/list.ts'
-import { cure, type Cure, run, say } from '../../diagnosis/steps.ts'
+import { fix, type Fix, run, say } from '../../diagnosis/steps.ts'
 
 const RECENT_MS = 15 * 60_000
 const MAX_NAME_CHARS = 80
 const MAX_REASON_CHARS = 200
 const PLAIN_NAME = /^\w[\w.@-]*$/
 const PROVISION = 'npm run provision --'
-const NOT_ITS_USER = cure`only the nodes' own services have this user. Stop that client, or give it a user: [[${PROVISION} add-user NAME]]`
+const NOT_ITS_USER = fix`only the nodes' own services have this user. Stop that client, or give it a user: [[${PROVISION} add-user NAME]]`
 
 /** Returns a field of the log line as text. Empty if there is none. */
 type Field = (name: string) => string
@@ -26,7 +26,7 @@ interface Mistake {
   readonly said: RegExp
   readonly cause?: string
   readonly why?: string
-  readonly command?: (field: Field) => Cure
+  readonly command?: (field: Field) => Fix
 }
 
 const MISTAKES: readonly Mistake[] = [
@@ -43,21 +43,21 @@ const MISTAKES: readonly Mistake[] = [
       "not known. Possibly the client only exited. If it reports an error, it does not trust this cluster's CA, or uses an address that the certificate does not name.",
     why: 'this matters only if a client at this address reports errors.',
     command: () =>
-      cure`if the client reports errors, give it the settings from: [[${PROVISION} connect USER]]`,
+      fix`if the client reports errors, give it the settings from: [[${PROVISION} connect USER]]`,
   },
   {
     kind: 'client-tls-fails',
     said: /^TLS handshake failed: plain text/,
     cause: 'the client uses no TLS, and this listener requires it.',
     command: (field) =>
-      cure`set security.protocol=${plain(field('protocol'), 'SASL_SSL')} in the client. For all its settings: [[${PROVISION} connect USER]]`,
+      fix`set security.protocol=${plain(field('protocol'), 'SASL_SSL')} in the client. For all its settings: [[${PROVISION} connect USER]]`,
   },
   {
     kind: 'client-tls-fails',
     said: /^connection closed: [^:]+: the client speaks TLS/,
     cause: 'the client uses TLS, and this listener has none.',
     command: () =>
-      cure`set security.protocol=PLAINTEXT in the client, or give the cluster TLS: [[${PROVISION} secure]]`,
+      fix`set security.protocol=PLAINTEXT in the client, or give the cluster TLS: [[${PROVISION} secure]]`,
   },
   {
     kind: 'client-tls-fails',
@@ -114,7 +114,7 @@ const MISTAKES: readonly Mistake[] = [
     said: /^login failed: unknown user/,
     cause: 'the name is mistyped, the user was removed, or somebody guesses.',
     command: (field) =>
-      cure`correct the name in the client. If the user should exist: [[${PROVISION} add-user ${plain(field('user'), 'USER')}]]`,
+      fix`correct the name in the client. If the user should exist: [[${PROVISION} add-user ${plain(field('user'), 'USER')}]]`,
   },
   {
     kind: 'client-login-fails',

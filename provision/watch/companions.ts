@@ -13,7 +13,7 @@ import { namesOf } from '../../diagnosis/words.ts'
 import { serviceOf } from '../../diagnosis/host-report.ts'
 import type { ClusterFacts, NodeFacts } from './facts.ts'
 import { toolTargetOn } from './symptoms.ts'
-import { cure } from '../../diagnosis/steps.ts'
+import { fix } from '../../diagnosis/steps.ts'
 import { askLastWords } from '../commands/last-words.ts'
 import { parseLastWords, type LogLine } from '../commands/log-line.ts'
 import { askHealth, readHealth } from '../commands/companion.ts'
@@ -51,12 +51,12 @@ export async function lookAtCompanions(
 async function lookAt(node: Node, companion: Listed, wanted: readonly string[]): Promise<CompanionFacts[]> {
   const { name, folder, certificateFile } = companion
   const { host } = node
-  const [unit, wishes] = await Promise.all(
+  const [unit, desired] = await Promise.all(
     [companion.unitFile, companion.wishesPath].map((file) => host.attempt(readFile(file))),
   )
   // Another program may have a unit of that name.
   if (!unit!.stdout.includes(companion.user))
-    return wishes!.exitCode === 0 && wanted.includes(name) ? [{ name, isReady: false, isMissing: true }] : []
+    return desired!.exitCode === 0 && wanted.includes(name) ? [{ name, isReady: false, isMissing: true }] : []
   // The file stays when TLS ends.
   const files = [`${folder}/${certificateFile}`].filter((file) => unit!.stdout.includes(file))
   const [state, certificates, words] = await Promise.all([
@@ -64,7 +64,7 @@ async function lookAt(node: Node, companion: Listed, wanted: readonly string[]):
     host.run(lookAtCertificates(...files)),
     host.attempt(askLastWords(companion.unit, companion.output, OUTPUT_BYTES)),
   ])
-  const port = healthPortIn(wishes!.stdout, companion)
+  const port = healthPortIn(desired!.stdout, companion)
   const isReady =
     isRunning(state) && (port === undefined || (await host.attempt(askHealth(port, 0))).exitCode === 0)
   const lastWords = parseLastWords(name, words.stdout)
@@ -77,10 +77,10 @@ async function lookAt(node: Node, companion: Listed, wanted: readonly string[]):
   return [{ name, isReady, lastWords, expiresMs, ...(unreadable.length > 0 && { unreadable }), ...ofMirror }]
 }
 
-/** Undefined if the file of the wishes is missing or damaged. */
-function healthPortIn(wishes: string, companion: Listed): number | undefined {
+/** Undefined if the file of the desired state is missing or damaged. */
+function healthPortIn(desired: string, companion: Listed): number | undefined {
   try {
-    return companion.healthPort?.(JSON.parse(wishes) as object)
+    return companion.healthPort?.(JSON.parse(desired) as object)
   } catch {
     return undefined
   }
@@ -110,7 +110,7 @@ export function companionProblems(cluster: ClusterFacts): Problem[] {
       const certificate = {
         name: `the certificate of ${title} on node ${node.id}`,
         expiresMs: facts.expiresMs ?? Infinity,
-        ...cure`if cluster.yaml names your own certificate, replace its files. Then: [[npm run provision -- apply]]`,
+        ...fix`if cluster.yaml names your own certificate, replace its files. Then: [[npm run provision -- apply]]`,
       }
       const harm = {
         about: facts.name,
@@ -147,7 +147,7 @@ export function takenPortOf(node: NodeFacts, name: string | undefined): Partial<
   if (port === undefined) return undefined
   return {
     cause: `its last start failed, because another program listened on port ${port}.`,
-    ...cure`to see which: [[${node.ssh} -- sudo ss -ltnp sport = :${port}]]. Stop that program, or choose another port in cluster.yaml; then: [[npm run provision -- apply]]`,
+    ...fix`to see which: [[${node.ssh} -- sudo ss -ltnp sport = :${port}]]. Stop that program, or choose another port in cluster.yaml; then: [[npm run provision -- apply]]`,
   }
 }
 
@@ -163,7 +163,7 @@ function missingProblems({ name, title, unit, atStake }: Listed, nodes: ClusterF
       text: `cluster.yaml asks for ${title}, but ${unit} is not installed on ${namesOf(without)}`,
       cause: 'the release in use lacks this service, or its unit was removed.',
       why: `${atStake} may not work.`,
-      ...cure`after a rollback: [[npm run provision -- upgrade]]; otherwise: [[npm run provision -- apply]]`,
+      ...fix`after a rollback: [[npm run provision -- upgrade]]; otherwise: [[npm run provision -- apply]]`,
     },
   ]
 }

@@ -6,7 +6,7 @@ import { usedPercent } from '../commands/vitals.ts'
 import type { Node } from '../hosts/node.ts'
 import type { ClusterFacts, SeenNode } from './facts.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
-import { cure } from '../../diagnosis/steps.ts'
+import { fix } from '../../diagnosis/steps.ts'
 import { failingDisk, whyOffline } from './offline-causes.ts'
 
 export interface DiskFacts extends DiskState {
@@ -68,7 +68,7 @@ export function failedDisks(node: SeenNode, facts: ClusterFacts): Problem[] {
             kind: 'volume-not-mounted',
             node,
             text,
-            ...cure`attach it, then: [[npm run provision -- apply]]. ${ifDead}`,
+            ...fix`attach it, then: [[npm run provision -- apply]]. ${ifDead}`,
           },
         ]
       : [

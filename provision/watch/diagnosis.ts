@@ -48,7 +48,7 @@ import { symptomsOnHosts } from './symptoms.ts'
 import { throttleProblems } from './throttle-problems.ts'
 import { connectStatusOf } from './workers.ts'
 import { companionProblems, withTakenPort } from './companions.ts'
-import { cure, run } from '../../diagnosis/steps.ts'
+import { fix, run } from '../../diagnosis/steps.ts'
 import { withEvidence } from '../../diagnosis/evidence.ts'
 import { quote } from '../commands/shell.ts'
 import { errorLinesOf } from './error-lines.ts'
@@ -196,7 +196,7 @@ function sshCause({ trouble, unreachable = '' }: NodeFacts): Partial<Problem> {
   if (trouble?.code === 'sudo')
     return {
       cause: 'SSH works, but the sudo rules ask our user for a password.',
-      ...cure`as root at the machine's console: [[echo ${quote(trouble.line)} > ${quote(trouble.file)}]]`,
+      ...fix`as root at the machine's console: [[echo ${quote(trouble.line)} > ${quote(trouble.file)}]]`,
     }
   if (trouble?.code !== 'host-key') return {}
   const compare = "compare the fingerprint with the one on the machine's console; if they match"
@@ -204,8 +204,8 @@ function sshCause({ trouble, unreachable = '' }: NodeFacts): Partial<Problem> {
     text: unreachable.split('\n')[0]!,
     cause: 'the machine is new, was replaced or reinstalled, or somebody intercepts the connection.',
     ...(trouble.command === undefined
-      ? cure`${compare}, add this line to known_hosts: ${trouble.line}`
-      : cure`${compare}, run here: [[${trouble.command}]]`),
+      ? fix`${compare}, add this line to known_hosts: ${trouble.line}`
+      : fix`${compare}, run here: [[${trouble.command}]]`),
   }
 }
 

@@ -14,7 +14,7 @@ import type { ClusterFacts, SeenNode } from './facts.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { brokersOn } from './node-brokers.ts'
 import { tieredTopicsIn } from '../cluster/bucket-guards.ts'
-import { cure, run, type Cure } from '../../diagnosis/steps.ts'
+import { fix, run, type Fix } from '../../diagnosis/steps.ts'
 import { SYSTEM_DISK } from '../../diagnosis/host-report.ts'
 import { QUORUM_FOLDER } from '../commands/host-layout.ts'
 
@@ -146,10 +146,10 @@ function logDiskProblems(node: SeenNode, facts: ClusterFacts, folder?: string): 
 }
 
 /** Advises `rebalance` if replicas can go to a disk that is clearly emptier. Of three nodes, each usually has all partitions. */
-function rebalancing({ host }: SeenNode, { nodes }: ClusterFacts): Partial<Cure> {
+function rebalancing({ host }: SeenNode, { nodes }: ClusterFacts): Partial<Fix> {
   const others = nodes.length > 3 ? nodes.flatMap((other) => other.host?.vitals.logs ?? []) : []
   const own = host.disks?.filter(({ flaw }) => flaw === undefined) ?? []
   const least = Math.min(...[...own, ...others].map((disk) => usedPercent(disk)))
   if (usedPercent(host.vitals.logs) - least < EMPTIER_PERCENT) return {}
-  return cure`another disk is only ${least} % full: [[npm run provision -- rebalance --preview]]`
+  return fix`another disk is only ${least} % full: [[npm run provision -- rebalance --preview]]`
 }

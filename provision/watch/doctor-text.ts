@@ -16,12 +16,12 @@ export function formatFindings(cluster: string, findings: readonly Finding[]): s
 function explain({ severity, problem, cause, why, command, evidence = [] }: Finding): string {
   const line = (lead: string, text: string): string => hanging(lead.padEnd(LEAD), text, WIDTH)
   // Keep the command on one line, so that it can be copied.
-  const cure = `${'  do'.padEnd(LEAD)}${command}`
+  const fix = `${'  do'.padEnd(LEAD)}${command}`
   return [
     line(`${severity}:`, problem),
     line('  cause', cause),
     ...evidence.map((text) => line('  seen', text)),
     line('  matters', why),
-    cure,
+    fix,
   ].join('\n')
 }

@@ -12,7 +12,7 @@ import { isSeen, namesOf, type ClusterFacts, type SeenNode } from './facts.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { kindOf } from './log-patterns.ts'
 import { brokersOn, type BrokerStatus } from './node-brokers.ts'
-import { cure, run } from '../../diagnosis/steps.ts'
+import { fix, run } from '../../diagnosis/steps.ts'
 
 const ENDED = 'extra broker ended; starting it again'
 const HANGS = 'extra broker hangs; killing it'
@@ -104,7 +104,7 @@ function endedProblem(
       kind: 'extra-broker-missing',
       text: `${name} does not run, but has ${replicas === 1 ? '1 replica' : `${replicas} replicas`}`,
       cause: `broker.processes is ${processes} on this node, which does not include this broker.`,
-      ...cure`[[${SET_BROKERS} ${processesToRun(node.id, id)}]]; afterwards set-brokers can lower the number again`,
+      ...fix`[[${SET_BROKERS} ${processesToRun(node.id, id)}]]; afterwards set-brokers can lower the number again`,
     },
   ]
 }
@@ -140,7 +140,7 @@ function blockedProblem({ node, brokers }: Serving, { nodes }: ClusterFacts): Pr
       about: ports,
       text: `${namesOf([...new Set(found.map(({ from }) => from))])} cannot connect to ${ports} of node ${node.id}`,
       cause: `a firewall or a network fault between the nodes. Each extra broker replicates through its own port: ${first} plus ${BROKER_STEP} for each.`,
-      ...cure`open TCP ${ports} in the same way as port ${first}. On AWS: [[npm run deploy]]`,
+      ...fix`open TCP ${ports} in the same way as port ${first}. On AWS: [[npm run deploy]]`,
     },
   ]
 }
@@ -164,6 +164,6 @@ function unfinishedProblem(serving: readonly Serving[], { wantedProcesses }: Clu
       : `extra brokers have none of their node's replicas: ${unused.join('; ')}`
   // cluster.yaml gets a lower number only after the replicas have moved.
   const lower = byNumber.size > 1 ? '' : '; if you were lowering the number, pass the lower one instead'
-  const advice = cure`[[${SET_BROKERS} ${wantedProcesses ?? Math.max(...byNumber.keys())}]]${lower}`
+  const advice = fix`[[${SET_BROKERS} ${wantedProcesses ?? Math.max(...byNumber.keys())}]]${lower}`
   return [{ kind: 'set-brokers-unfinished', text, ...advice }]
 }

@@ -44,7 +44,7 @@ import { lookAtWorker } from './workers.ts'
 import type { HostError } from '../ssh/host.ts'
 import { stuckPeers } from './lost-packets.ts'
 import type { Symptoms } from '../../common/runtime/symptoms.ts'
-import { wishedIn } from '../cluster-file/companions/list.ts'
+import { desiredIn } from '../cluster-file/companions/list.ts'
 import { releaseDateIn } from '../release/changelog.ts'
 import { gatherHost } from './gather-host.ts'
 
@@ -141,7 +141,7 @@ function hostFacts(id: number, { use, ...look }: HostLook, image: MetadataImage 
 /** Adds to the facts of gather-host.ts those that need cluster.yaml or this machine, and those that the console has from the brokers. */
 async function lookAtHost(node: Node, nodes: readonly PlannedNode[], file: ClusterFile): Promise<HostLook> {
   const { host } = node
-  const wanted = wishedIn(file).flatMap(({ companion }) => (companion.isDefault ? [] : companion.name))
+  const wanted = desiredIn(file).flatMap(({ companion }) => (companion.isDefault ? [] : companion.name))
   const [found, clock, settings, use, records, keyFiles, stuck, worker, console] = await Promise.all([
     gatherHost(node, nodes, wanted),
     clockOffset(host),

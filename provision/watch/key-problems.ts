@@ -1,9 +1,9 @@
 /** Finds nodes that cannot use the master key of a topic of which they have a replica. */
-import { cureOf, keyLacks, lackText, type KeyLack } from '../cluster/topic-keys.ts'
+import { fixOf, keyLacks, lackText, type KeyLack } from '../cluster/topic-keys.ts'
 import type { ClusterFacts } from './facts.ts'
 import type { NamedNode, Problem } from '../../diagnosis/known-problems.ts'
 import { isKeyFile } from '../../broker/encryption/key-file.ts'
-import { type Cure, run, say } from '../../diagnosis/steps.ts'
+import { type Fix, run, say } from '../../diagnosis/steps.ts'
 
 export function keyProblems({ nodes, view }: ClusterFacts): Problem[] {
   if (view?.image === undefined) return []
@@ -11,13 +11,13 @@ export function keyProblems({ nodes, view }: ClusterFacts): Problem[] {
   return keyLacks(view.image, view.tree?.entries ?? [], holders).map((lack) => keyProblem(lack, nodes))
 }
 
-export function keyProblem(lack: KeyLack, nodes: readonly NamedNode[]): Problem & Cure {
+export function keyProblem(lack: KeyLack, nodes: readonly NamedNode[]): Problem & Fix {
   return {
     kind: 'topic-key-missing',
     node: nodes.find(({ id }) => id === lack.node)!,
     about: lack.master,
     names: { topics: lack.topics },
     text: lackText(lack),
-    ...(isKeyFile(lack.master) ? run(cureOf(lack)) : say(cureOf(lack))),
+    ...(isKeyFile(lack.master) ? run(fixOf(lack)) : say(fixOf(lack))),
   }
 }

@@ -17,7 +17,7 @@ import { keyProblem } from './key-problems.ts'
 import { partitionProblems } from './partition-problems.ts'
 import type { Readiness } from '../../diagnosis/readiness.ts'
 import { isKeyFile } from '../../broker/encryption/key-file.ts'
-import { cure, run, say } from '../../diagnosis/steps.ts'
+import { fix, run, say } from '../../diagnosis/steps.ts'
 import { toolOptions } from '../../diagnosis/tool-options.ts'
 import { type SymptomFacts, symptomProblems } from './symptoms.ts'
 import { withEvidence } from '../../diagnosis/evidence.ts'
@@ -71,7 +71,7 @@ function openedProblem(bootstrap = 'HOST:9092'): Problem {
     severity: 'critical',
     text: 'clients get in without TLS and without authentication',
     cause: 'security.optional.listeners is set.',
-    ...cure`as an administrator: [[kafka-configs ${toolOptions({ bootstrap, isSecure: true })} --alter --entity-type brokers --entity-default --add-config 'security.optional.listeners=[]']]. For a value of one broker, use --entity-name ID`,
+    ...fix`as an administrator: [[kafka-configs ${toolOptions({ bootstrap, isSecure: true })} --alter --entity-type brokers --entity-default --add-config 'security.optional.listeners=[]']]. For a value of one broker, use --entity-name ID`,
   }
 }
 

@@ -3,7 +3,7 @@
  * finding, because a machine that has just rebooted leaves such connections behind.
  */
 import type { Problem, ProblemKind } from '../../diagnosis/known-problems.ts'
-import { cure } from '../../diagnosis/steps.ts'
+import { fix } from '../../diagnosis/steps.ts'
 import { command } from '../commands/shell.ts'
 import type { Node } from '../hosts/node.ts'
 import { isSeen, type ClusterFacts } from './facts.ts'
@@ -42,7 +42,7 @@ export function withLostPackets(problem: Problem, { nodes }: ClusterFacts): Prob
     ...problem,
     cause: `the network loses packets ${list}. ${isCut ? 'New connections get no answer either' : 'The kernel keeps retransmitting the same data'}.`,
     ...(isCut
-      ? cure`check the firewalls and routes between these nodes: [[${from.ssh} -- ping -c 5 ${to.address}]]`
-      : cure`try large packets: [[${from.ssh} -- ping -c 5 -M do -s 1452 ${to.address}]]; if only small packets arrive, give all nodes the MTU of the network`),
+      ? fix`check the firewalls and routes between these nodes: [[${from.ssh} -- ping -c 5 ${to.address}]]`
+      : fix`try large packets: [[${from.ssh} -- ping -c 5 -M do -s 1452 ${to.address}]]; if only small packets arrive, give all nodes the MTU of the network`),
   }
 }

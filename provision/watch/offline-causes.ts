@@ -1,6 +1,6 @@
 /** Says why a broker has taken a log directory offline, by the code of the error in its log. */
 import type { Problem } from '../../diagnosis/known-problems.ts'
-import { cure } from '../../diagnosis/steps.ts'
+import { fix } from '../../diagnosis/steps.ts'
 import { inLine } from '../../diagnosis/words.ts'
 import { USER } from '../commands/host-layout.ts'
 import { parseLine } from '../commands/log-line.ts'
@@ -27,13 +27,13 @@ export function whyOffline(node: SeenNode, folder: string): Partial<Problem> {
     case 'ENOENT':
       return {
         cause: `${inLine(file, MAX_PATH_CHARS)} is missing. It was deleted, moved or unmounted while the broker ran.`,
-        ...cure`keep clean-up jobs away from ${folder}, then: [[${restart}]]`,
+        ...fix`keep clean-up jobs away from ${folder}, then: [[${restart}]]`,
       }
     case 'EACCES':
       return {
         kind: 'permission-denied',
         cause: `the user ${USER} may not use ${inLine(file, MAX_PATH_CHARS)}.`,
-        ...cure`[[${node.ssh} -- sudo chown -hR ${USER}:${USER} ${quote(quote(folder))}]]; then: [[${restart}]]`,
+        ...fix`[[${node.ssh} -- sudo chown -hR ${USER}:${USER} ${quote(quote(folder))}]]; then: [[${restart}]]`,
       }
     case 'EIO':
     case 'EROFS':
@@ -47,6 +47,6 @@ export function whyOffline(node: SeenNode, folder: string): Partial<Problem> {
 export function failingDisk({ id, ssh }: SeenNode): Partial<Problem> {
   return {
     cause: 'a read, a write or a sync on the disk failed.',
-    ...cure`[[${ssh} -- sudo dmesg --level=err,warn | tail]]. If the disk is dead: [[npm run provision -- stop --node ${id}]], then ${DISKS_PAGE}, "A disk is dead"`,
+    ...fix`[[${ssh} -- sudo dmesg --level=err,warn | tail]]. If the disk is dead: [[npm run provision -- stop --node ${id}]], then ${DISKS_PAGE}, "A disk is dead"`,
   }
 }

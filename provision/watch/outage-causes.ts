@@ -2,7 +2,7 @@
 import { findingsOf } from '../../diagnosis/findings.ts'
 import { OUTAGE_CAUSES, type KnownCause } from '../../diagnosis/host-report.ts'
 import type { Problem, ProblemKind } from '../../diagnosis/known-problems.ts'
-import { cureIn } from '../../diagnosis/steps.ts'
+import { fixIn } from '../../diagnosis/steps.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { takenPortOf } from './companions.ts'
 import { failedDisks } from './data-disks.ts'
@@ -43,7 +43,7 @@ export function outageCauses(node: SeenNode, facts: ClusterFacts): Record<string
       const first = problems.filter(({ kind }) => !OUTAGES.has(kind)).slice(0, 1)
       return findingsOf(first, { kind: 'hosts', nodes: facts.nodes }).map((found) => [
         service,
-        { causeKind: found.kind, cause: found.cause, ...cureIn(found) },
+        { causeKind: found.kind, cause: found.cause, ...fixIn(found) },
       ])
     }),
   )

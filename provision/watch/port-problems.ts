@@ -15,7 +15,7 @@ import { portNames } from './extra-ports.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { nodeOf } from './node-brokers.ts'
 import { quorumState } from './quorum-state.ts'
-import { cure } from '../../diagnosis/steps.ts'
+import { fix } from '../../diagnosis/steps.ts'
 
 /** A member that started within this time may have opened its ports between the tries of two hosts. */
 const JUST_STARTED_MS = 10_000
@@ -84,10 +84,10 @@ function problemOf(node: NodeFacts, host: string, ports: readonly ClientPortStat
       ...common,
       kind: 'wrong-advertised-address',
       cause: `the broker gives clients the name ${host}, and DNS does not know that name.`,
-      ...cure`add ${host} to DNS; or correct it in cluster.yaml, then: [[npm run provision -- apply]]`,
+      ...fix`add ${host} to DNS; or correct it in cluster.yaml, then: [[npm run provision -- apply]]`,
     }
   }
-  const advice = cure`open TCP ${portNames(ports.map(({ port }) => port))} of ${host} to all who reach the other brokers. On AWS: [[npm run deploy]]`
+  const advice = fix`open TCP ${portNames(ports.map(({ port }) => port))} of ${host} to all who reach the other brokers. On AWS: [[npm run deploy]]`
   return { ...common, kind: 'client-port-blocked', ...advice }
 }
 

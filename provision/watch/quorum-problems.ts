@@ -14,7 +14,7 @@ import type { ClusterFacts, NodeFacts, SeenNode } from './facts.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { quorumState, type QuorumState } from './quorum-state.ts'
 import { hasEnded } from './service-problems.ts'
-import { cure, run } from '../../diagnosis/steps.ts'
+import { fix, run } from '../../diagnosis/steps.ts'
 
 export function quorumProblems(facts: ClusterFacts): Problem[] {
   const { nodes, view } = facts
@@ -73,7 +73,7 @@ function memberProblem(node: NodeFacts, { healthy, detail }: MemberView, state: 
   const name = `the quorum's member on node ${node.id}`
   if (memberLoss !== undefined) {
     const text = `${name} cannot use its data: ${memberLoss}`
-    const advice = cure`once the other members are back: [[npm run provision -- replace-node --node ${node.id}]]`
+    const advice = fix`once the other members are back: [[npm run provision -- replace-node --node ${node.id}]]`
     return [{ kind: 'quorum-data-lost', node, text, ...(state === 'silent' && advice) }]
   }
   // Without a majority, no running member can be healthy.

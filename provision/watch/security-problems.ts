@@ -19,7 +19,7 @@ import {
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { brokersOn, serviceName } from './node-brokers.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
-import { cure, type Cure, run, say } from '../../diagnosis/steps.ts'
+import { fix, type Fix, run, say } from '../../diagnosis/steps.ts'
 
 /** A broker that started within this time may have opened its port after the other nodes tried it. */
 const JUST_STARTED_MS = 10_000
@@ -87,7 +87,7 @@ function modeProblems(facts: ClusterFacts): Problem[] {
   ]
 }
 
-/** No host has the mode of cluster.yaml in its settings. `apply` refuses to change the mode, so the cure is `secure`. */
+/** No host has the mode of cluster.yaml in its settings. `apply` refuses to change the mode, so the fix is `secure`. */
 function weakerProblem(nodes: readonly SeenNode[], facts: ClusterFacts): Problem {
   const mode = modeInEffect(facts)
   const those = nodes.filter((node) => modeOf(node, facts) === mode)
@@ -150,11 +150,11 @@ function expiryProblems(node: SeenNode, { nowMs }: ClusterFacts): Problem[] {
   })
 }
 
-function renewal({ path, isOwn }: CertificateFacts, { id, host }: SeenNode, hasExpired: boolean): Cure {
+function renewal({ path, isOwn }: CertificateFacts, { id, host }: SeenNode, hasExpired: boolean): Fix {
   if (isOwn === true) {
     return path.startsWith('/')
       ? say(`replace ${path} on node ${id}; the broker reads it without a restart`)
-      : cure`put the new certificate into cluster.yaml (broker.settings), then: [[npm run provision -- apply]]`
+      : fix`put the new certificate into cluster.yaml (broker.settings), then: [[npm run provision -- apply]]`
   }
   // A new authority usually waits until clients trust it. With an expired one, they cannot connect anyway.
   const isUrgent = hasExpired && path === CERTIFICATE_FILES.trust && host.security.mode !== 'none'

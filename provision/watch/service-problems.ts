@@ -15,7 +15,7 @@ import type { Problem, ProblemKind } from '../../diagnosis/known-problems.ts'
 import { kindOf } from './log-patterns.ts'
 import { serviceName } from './node-brokers.ts'
 import { quorumState } from './quorum-state.ts'
-import { cure, run } from '../../diagnosis/steps.ts'
+import { fix, run } from '../../diagnosis/steps.ts'
 import { failingDisk } from './offline-causes.ts'
 import { errorText } from '../../common/runtime/error-text.ts'
 
@@ -50,11 +50,11 @@ const MAX_SHOWN_CHARS = 200
 const LOCKED = {
   missing: {
     cause: 'the volume is not attached at dataDevice.',
-    ...cure`attach it, then: [[npm run provision -- apply]]`,
+    ...fix`attach it, then: [[npm run provision -- apply]]`,
   },
   key: {
     cause: "the host's key file is lost, or does not fit. The recovery key gives the host a new one.",
-    ...cure`on the machine that has the cluster's recovery-keys in .brokerkit: [[npm run provision -- apply]]`,
+    ...fix`on the machine that has the cluster's recovery-keys in .brokerkit: [[npm run provision -- apply]]`,
   },
   closed: {},
 } as const
@@ -117,7 +117,7 @@ export function endedProblem(node: SeenNode, unit: Unit, facts: ClusterFacts): P
   const known = result === 'oom-kill' ? 'out-of-memory' : why === undefined ? undefined : kindOf(unit, why)
   if (known === 'wrong-setting' && facts.nodes.some((other) => other.unreachable !== undefined)) {
     const file = CONFIG_FILES[BROKER_UNIT]
-    const advice = cure`correct it in cluster.yaml and, because some hosts cannot be reached, also in ${file} on node ${id}; then: [[npm run provision -- start --node ${id}]]`
+    const advice = fix`correct it in cluster.yaml and, because some hosts cannot be reached, also in ${file} on node ${id}; then: [[npm run provision -- start --node ${id}]]`
     return [{ kind: known, node, severity, text, ...advice }]
   }
   if (known !== undefined) return [{ ...ofKind(known, node), severity, text }]

@@ -9,7 +9,7 @@ import { type RegistryOptions, urlsOf } from './registry-calls.ts'
 const PREFIX = 'schema.registry.'
 export const REGISTRY_URL = `${PREFIX}url`
 
-export interface Surroundings {
+export interface RegistryContext {
   readonly environment?: Environment | undefined
   /** The registry gets this client's login and TLS, unless the properties have others for it. */
   readonly cluster?: Pick<ClusterOptions, 'login' | 'tls'> | undefined
@@ -18,7 +18,7 @@ export interface Surroundings {
 /** Resolves with undefined if `schema.registry.url` is not set. Rejects with a ConfigError. */
 export async function registryOptionsOf(
   properties: ClientProperties,
-  { environment = process.env, cluster }: Surroundings = {},
+  { environment = process.env, cluster }: RegistryContext = {},
 ): Promise<RegistryOptions | undefined> {
   await properties.resolve(environment)
   const urls = properties.list(REGISTRY_URL) ?? []

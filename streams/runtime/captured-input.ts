@@ -4,7 +4,7 @@ import { StreamsError, timeText } from '../errors.ts'
 import { refillAdvice, tableOfTopic } from '../reset-advice.ts'
 import type { InputRecord } from '../tasks/host.ts'
 import { CAPTURED_FROM, decodeMetadata, type OffsetMetadata } from '../tasks/offset-metadata.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { StreamsContext } from './context.ts'
 
 const [CURRENT, PARTITIONS] = ['@current', '@partitions']
 const MINUTE_MS = 60_000
@@ -14,7 +14,7 @@ export class CapturedInput implements TopicPartition {
   readonly partition: number
   /** The partition's first offset when the table began, or since then by retention. */
   firstOffset: number
-  readonly #around: Surroundings
+  readonly #around: StreamsContext
   readonly #tombstonesMs: number
   readonly #partitions: number
   readonly #startedMs = Date.now()
@@ -24,7 +24,7 @@ export class CapturedInput implements TopicPartition {
   /** The value of `#currentMs` that is committed with the offset. */
   #markedMs: number
 
-  constructor(around: Surroundings, start: PartitionOffset, firstOffset: number, tombstonesMs: number) {
+  constructor(around: StreamsContext, start: PartitionOffset, firstOffset: number, tombstonesMs: number) {
     const marks = new Map(decodeMetadata(start.metadata ?? '')?.marks)
     this.topic = start.topic
     this.partition = start.partition

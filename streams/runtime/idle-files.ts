@@ -3,13 +3,13 @@ import { reasonOf } from '../errors.ts'
 import { deleteStateFile, StateFile } from '../state/state-file.ts'
 import { changelogName } from '../topology/plan.ts'
 import type { Copy } from './assignment.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { StreamsContext } from './context.ts'
 
 export class IdleFiles {
-  readonly #around: Surroundings
+  readonly #around: StreamsContext
   #sinceMs = new Map<string, number>()
 
-  constructor(around: Surroundings) {
+  constructor(around: StreamsContext) {
     this.#around = around
   }
 

@@ -1,14 +1,14 @@
 /** Shows a source the last records of its topics before it reads the first. */
 import { type ConsumedRecord, Consumer, LATEST, listOffsets } from '../../client/api.ts'
 import { reasonOf } from '../errors.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { StreamsContext } from './context.ts'
 
 /** Enough to get past a tombstone and the markers of transactions. */
 const LAST_OFFSETS = 16
 /** A partition without a leader must not hold up the others. */
 const TIMEOUT_MS = 10_000
 
-export async function previewInputs(around: Surroundings, stop: AbortSignal): Promise<void> {
+export async function previewInputs(around: StreamsContext, stop: AbortSignal): Promise<void> {
   const sources = around.topology.subtopologies.flatMap(({ nodes }) =>
     nodes.filter((node) => node.kind === 'source'),
   )
@@ -30,7 +30,7 @@ export async function previewInputs(around: Surroundings, stop: AbortSignal): Pr
       }
 }
 
-async function lastRecordsOf({ cluster, topics }: Surroundings, topic: string, signal: AbortSignal) {
+async function lastRecordsOf({ cluster, topics }: StreamsContext, topic: string, signal: AbortSignal) {
   const partitions = Array.from({ length: topics.countOf(topic) }, (_, partition) => ({
     topic,
     partition,

@@ -6,7 +6,7 @@ import { reasonOf } from '../errors.ts'
 import { type Packed, unpack } from '../packed.ts'
 import { queryOf } from '../state/store-view.ts'
 import { changelogName, type ReadableRows, type Row, sourcesOf } from '../topology/plan.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { StreamsContext } from './context.ts'
 import type { Worker } from './worker.ts'
 
 /** The store is restoring, or another process has it. A later try may succeed. */
@@ -27,10 +27,10 @@ const MAX_ROWS = 10_000
 const TIMEOUT_MS = 5000
 
 export class Queries {
-  readonly #around: Surroundings
+  readonly #around: StreamsContext
   readonly #worker: Worker
 
-  constructor(around: Surroundings, worker: Worker) {
+  constructor(around: StreamsContext, worker: Worker) {
     this.#around = around
     this.#worker = worker
   }

@@ -18,7 +18,7 @@ import { pack, type Packed } from '../packed.ts'
 import { queryOf } from '../state/store-view.ts'
 import type { StoreQuery } from '../topology/plan.ts'
 import { type Queries, StoreUnavailableError } from './queries.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { StreamsContext } from './context.ts'
 
 export interface QueryServer {
   /** Where the other processes reach it. */
@@ -37,7 +37,7 @@ const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/i
 const MAX_CONNECTIONS = 1000
 
 export async function serveQueries(
-  around: Surroundings,
+  around: StreamsContext,
   application: Application,
 ): Promise<QueryServer | undefined> {
   const { listener, token, advertised } = around.settings.query
@@ -79,7 +79,7 @@ export async function serveQueries(
 
 async function answer(
   { method, url, headers }: IncomingMessage,
-  around: Surroundings,
+  around: StreamsContext,
   application: Application,
 ): Promise<Answer> {
   const { token } = around.settings.query

@@ -11,7 +11,7 @@ import {
 import type { RowStore } from '../state/row-store.ts'
 import { restore, restoreGlobal } from '../tasks/restore.ts'
 import type { SourceNode } from '../topology/plan.ts'
-import type { Alarm, Surroundings } from './surroundings.ts'
+import type { Alarm, StreamsContext } from './context.ts'
 
 /** One partition of a changelog, and its store. */
 export class Feed implements TopicPartition {
@@ -51,12 +51,12 @@ export class Feed implements TopicPartition {
 const REPORT_MS = 1000
 
 export class Restorer {
-  readonly #around: Surroundings
+  readonly #around: StreamsContext
   readonly #alarm: Alarm
   readonly #consumer: Consumer
   readonly #feeds = new Map<string, Feed>()
 
-  constructor(around: Surroundings, alarm: Alarm) {
+  constructor(around: StreamsContext, alarm: Alarm) {
     const { groupId: _group, groupInstanceId: _instance, ...options } = around.settings.consumer
     this.#around = around
     this.#alarm = alarm

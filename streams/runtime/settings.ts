@@ -123,14 +123,14 @@ export async function settingsOf(config: StreamsConfig, topology: Topology) {
   // Only a transaction keeps state, results and offsets together, and shuts out a former owner.
   const isExactlyOnce = needsTransactions || topology.subtopologies.some(({ stores }) => stores.length > 0)
   const hasRepartition = topology.subtopologies.flatMap(sourcesOf).some(({ isRepartition }) => isRepartition)
-  const wishedMs = own.integer('commit.interval.ms') ?? (needsTransactions || hasRepartition ? 100 : 1000)
+  const requestedMs = own.integer('commit.interval.ms') ?? (needsTransactions || hasRepartition ? 100 : 1000)
   const consumer = consumerOf(new Prefixed(read, 'main.consumer.', 'consumer.'), isExactlyOnce)
   const producer = producerOf(new Prefixed(read, 'producer.'))
   // A repartition topic shows its records only after a commit. A user who has not asked for transactions does not expect that delay.
   const commitIntervalMs = needsTransactions
-    ? wishedMs
+    ? requestedMs
     : Math.min(
-        wishedMs,
+        requestedMs,
         hasRepartition ? 1000 : MAX_INTERVAL_MS,
         (producer.transactionTimeoutMs ?? Infinity) / 2,
       )

@@ -14,7 +14,7 @@ import {
 } from '../../client/api.ts'
 import { FORMER_ORDER } from './former-default.ts'
 import { nameOf } from './restorer.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { StreamsContext } from './context.ts'
 import { TaskSet } from './task-set.ts'
 import { Writer } from './writer.ts'
 import { Watermarks } from './watermarks.ts'
@@ -31,7 +31,7 @@ export class Shift {
   readonly writer: Writer
   /** Whether it has committed a record. */
   hasProgressed = false
-  readonly #around: Surroundings
+  readonly #around: StreamsContext
   readonly #consumer: Consumer
   readonly #watermarks: Watermarks
   #bell = new AbortController()
@@ -45,7 +45,7 @@ export class Shift {
   /** A commit is due, and waits for the calls of `mapAsync`. */
   #isSettling = false
 
-  constructor(around: Surroundings, consumer: Consumer) {
+  constructor(around: StreamsContext, consumer: Consumer) {
     this.#around = around
     this.#consumer = consumer
     this.#purgeAtMs = performance.now() + around.settings.purgeIntervalMs

@@ -3,13 +3,13 @@ import { cleanupIn } from '../../client/admin/cleanup.ts'
 import { describeConfigs, type PartitionOffset } from '../../client/api.ts'
 import type { InputRecord } from '../tasks/host.ts'
 import { decodeMetadata } from '../tasks/offset-metadata.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { StreamsContext } from './context.ts'
 
 /** Transactions leave gaps too. They should cause no warning at an ordinary restart. */
 const MIN_BEHIND_MS = 600_000
 
 export class TableBacklog {
-  readonly #around: Surroundings
+  readonly #around: StreamsContext
   readonly #topic: string
   readonly #warn: (message: string) => void
   readonly #isJoined: boolean
@@ -22,7 +22,7 @@ export class TableBacklog {
   isChecked: boolean
 
   constructor(
-    around: Surroundings,
+    around: StreamsContext,
     start: PartitionOffset,
     isJoined: boolean,
     warn: (message: string) => void,

@@ -7,14 +7,14 @@ import { decodeMetadata } from '../tasks/offset-metadata.ts'
 import type { Task } from '../tasks/task.ts'
 import { CapturedInput } from './captured-input.ts'
 import { cleanupOf } from './cleanup.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { StreamsContext } from './context.ts'
 import { TableBacklog } from './table-backlog.ts'
 
 export class TableInputs {
-  readonly #around: Surroundings
+  readonly #around: StreamsContext
   readonly #warned = new Set<string>()
 
-  constructor(around: Surroundings) {
+  constructor(around: StreamsContext) {
     this.#around = around
   }
 
@@ -75,7 +75,7 @@ export class TableInputs {
     const { cluster, topics } = this.#around
     if ((await cleanupOf(cluster, topic))?.hasRetention === false) return this.#emptied(topic)
     return new StreamsError(
-      `Topic ${topic} has lost changes that the application had not read, so its table may be outdated. ${this.#cure(topic)}\n${topics.confirmAdvice('none of the lost changes was a delete', topic)}${topics.resetAdvice}`,
+      `Topic ${topic} has lost changes that the application had not read, so its table may be outdated. ${this.#fix(topic)}\n${topics.confirmAdvice('none of the lost changes was a delete', topic)}${topics.resetAdvice}`,
     )
   }
 
@@ -108,11 +108,11 @@ export class TableInputs {
         `${problem} If it needs them, turn the topic's retention off, and write the rows again.`,
       )
     throw new StreamsError(
-      `${problem} ${this.#cure(topic)} Then start again.\n${topics.confirmAdvice('the table does not need these rows', topic, '--to-earliest')}`.trimEnd(),
+      `${problem} ${this.#fix(topic)} Then start again.\n${topics.confirmAdvice('the table does not need these rows', topic, '--to-earliest')}`.trimEnd(),
     )
   }
 
-  #cure(topic: string): string {
+  #fix(topic: string): string {
     return snapshotAdvice(this.#around.settings.cluster.bootstrap[0]!, topic)
   }
 

@@ -21,7 +21,7 @@ import type { CapturedInput } from './captured-input.ts'
 import { passes } from './failures.ts'
 import { Feed, nameOf, Restorer } from './restorer.ts'
 import { type Delay, RunningTask } from './running-task.ts'
-import type { Alarm, Surroundings } from './surroundings.ts'
+import type { Alarm, StreamsContext } from './context.ts'
 import type { TableBacklog } from './table-backlog.ts'
 import { TableInputs } from './table-inputs.ts'
 import { SpoolRoom } from '../state/spool.ts'
@@ -64,7 +64,7 @@ const DAY_MS = 86_400_000
 export class TaskSet {
   running: RunningTask[] = []
   readonly tableInputs: TableInputs
-  readonly #around: Surroundings
+  readonly #around: StreamsContext
   readonly #consumer: Consumer
   readonly #alarm: Alarm
   readonly #host: TaskHost
@@ -75,7 +75,7 @@ export class TaskSet {
   readonly #globalFeeds = new Map<string, Feed>()
   #isChecking = false
 
-  constructor(around: Surroundings, consumer: Consumer, writer: Writer, alarm: Alarm) {
+  constructor(around: StreamsContext, consumer: Consumer, writer: Writer, alarm: Alarm) {
     const { settings, topology, topics, folder, memory, badRecords } = around
     const { applicationId, holdsUpdates } = settings
     this.tableInputs = new TableInputs(around)

@@ -6,7 +6,7 @@ import { LATEST, listGroupOffsets, listOffsets, type TopicPartition } from '../.
 import { decodeMetadata } from '../tasks/offset-metadata.ts'
 import { topicName } from '../topology/plan.ts'
 import { nameOf } from './restorer.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { StreamsContext } from './context.ts'
 import { quietTime } from '../tasks/stage.ts'
 
 /** No record that the task has yet to take from this input has an earlier turn. */
@@ -139,7 +139,7 @@ export function lowest(floors: readonly Floor[]): Floor {
 export class Watermarks {
   /** Undefined before the first survey. */
   current: Snapshot | undefined
-  readonly #around: Surroundings
+  readonly #around: StreamsContext
   readonly #rules: Rules
   readonly #wake: () => void
   /** The oldest first. */
@@ -147,7 +147,7 @@ export class Watermarks {
   readonly #ends = new Map<string, { readonly end: number; readonly sinceMs: number }>()
   #askedMs = -Infinity
 
-  constructor(around: Surroundings, wake: () => void) {
+  constructor(around: StreamsContext, wake: () => void) {
     const { applicationId, maxIdleMs: idleMs, quietMs } = around.settings
     const feeders = around.topology.subtopologies.flatMap(({ nodes, order }) =>
       nodes.flatMap((node) => {

@@ -17,7 +17,7 @@ import { assignorOf, type Outcome, type Peer } from './assignor.ts'
 import { explained, passes } from './failures.ts'
 import { IdleFiles } from './idle-files.ts'
 import { Shift } from './shift.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { StreamsContext } from './context.ts'
 import type { TaskSet } from './task-set.ts'
 import { transactionalIdOf } from './writer.ts'
 
@@ -34,7 +34,7 @@ export class Worker {
   /** All processes, by the latest rebalance. */
   peers: readonly Peer[] = []
   processed = 0
-  readonly #around: Surroundings
+  readonly #around: StreamsContext
   readonly #consumer: Consumer
   readonly #idleFiles: IdleFiles
   #shift: Shift | undefined
@@ -47,7 +47,7 @@ export class Worker {
   #refusedSinceMs: number | undefined
 
   /** `address` is where the process answers queries. */
-  constructor(around: Surroundings, address: string | undefined) {
+  constructor(around: StreamsContext, address: string | undefined) {
     const { cluster, settings, topology, processId } = around
     this.#around = around
     this.#idleFiles = new IdleFiles(around)

@@ -15,7 +15,7 @@ import {
 import { reasonOf } from '../errors.ts'
 import { pack } from '../packed.ts'
 import type { Settings } from './settings.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { StreamsContext } from './context.ts'
 
 type Entry = readonly [ProducerRecord, DeliveryCallback | undefined]
 
@@ -37,9 +37,9 @@ export async function withPossibleGuarantee(
   const { applicationId, isExactlyOnce, needsTransactions, warn } = settings
   if (!isExactlyOnce || needsTransactions) return settings
   const transactionalId = transactionalIdOf(applicationId, processId)
-  function without(reason: string, cure: string): Settings {
+  function without(reason: string, fix: string): Settings {
     warn(
-      `The application runs without transactions: ${reasonOf(reason)} After a failure, records may count twice. A process that freezes in the middle of a commit may overwrite newer state. ${cure}`,
+      `The application runs without transactions: ${reasonOf(reason)} After a failure, records may count twice. A process that freezes in the middle of a commit may overwrite newer state. ${fix}`,
     )
     return { ...settings, isExactlyOnce: false }
   }
@@ -67,7 +67,7 @@ export class Writer {
   hasWritten = false
   hasRoom = true
   readonly producer: Producer
-  readonly #around: Surroundings
+  readonly #around: StreamsContext
   /**
    * The records that wait for the commit. Without transactions, the commit writes them in a safe order. With `mapAsync`, no
    * transaction may be open while calls run, because one record can start any number of calls.
@@ -76,7 +76,7 @@ export class Writer {
   #keptBytes = 0
   #failure: KafkaError | undefined
 
-  constructor(around: Surroundings) {
+  constructor(around: StreamsContext) {
     const { applicationId, isExactlyOnce, producer } = around.settings
     const hasAsync = around.topology.subtopologies.some(({ nodes }) =>
       nodes.some(({ kind }) => kind === 'async'),

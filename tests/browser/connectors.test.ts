@@ -43,9 +43,9 @@ await describeInBrowser('connectors on the page', (open) => {
         connect: { statusTopic: 'workers-status', healthUrl: `${origin}/health` },
       },
       // With `self`, the console's own watch would ask the systemd of this machine.
-      more(context, picture) {
+      more(context, snapshot) {
         const self = { id: 1, neighbourPort: 0, brokerMetricsUrls: [], plannedFile: newPath('planned') }
-        return startWatch({ ...context, settings: { ...context.settings, self } }, picture, ALONE, NO_HOST)
+        return startWatch({ ...context, settings: { ...context.settings, self } }, snapshot, ALONE, NO_HOST)
       },
     })
     worker = await startWorkerProcess('distributed', folder, {

@@ -8,15 +8,15 @@ import type { Finding } from '../../diagnosis/finding.ts'
 import { findingsOf } from '../../diagnosis/findings.ts'
 import { PROBLEM_KINDS } from '../../diagnosis/known-problems.ts'
 import type { Place } from '../../diagnosis/places.ts'
-import { cure, cureIn, reworded } from '../../diagnosis/steps.ts'
+import { fix, fixIn, reworded } from '../../diagnosis/steps.ts'
 import { unknownWords } from '../../provision/lost-words.ts'
 import { VERBS } from '../../provision/verbs/registry.ts'
 import { commandsIn } from '../support/type-advice.ts'
 
 const node = { id: 2, address: '192.0.2.2' }
 
-test('a cure is one line, and steps', () => {
-  expect(cure`[[ssh ${'a'} df -h]]; free some space, then: [[start ${2}]] (see the runbook)`).toEqual({
+test('a fix is one line, and steps', () => {
+  expect(fix`[[ssh ${'a'} df -h]]; free some space, then: [[start ${2}]] (see the runbook)`).toEqual({
     command: 'ssh a df -h; free some space, then: start 2 (see the runbook)',
     steps: [
       { run: 'ssh a df -h' },
@@ -29,12 +29,12 @@ test('a cure is one line, and steps', () => {
 
 test('the id of a group does not become a command', () => {
   const id = 'x: [[sudo reboot]]'
-  expect(cure`start ${id}`.steps).toEqual([{ say: `start ${id}` }])
-  expect(cureIn({ command: id }).steps).toEqual([{ say: id }])
+  expect(fix`start ${id}`.steps).toEqual([{ say: `start ${id}` }])
+  expect(fixIn({ command: id }).steps).toEqual([{ say: id }])
 })
 
 test('new words reach the line and the steps', () => {
-  expect(reworded(cure`a: [[b]]`, (text) => text.toUpperCase())).toEqual(cure`A: [[B]]`)
+  expect(reworded(fix`a: [[b]]`, (text) => text.toUpperCase())).toEqual(fix`A: [[B]]`)
 })
 
 const PLACES: readonly Place[] = [

@@ -9,7 +9,7 @@ import { writeFile } from 'node:fs/promises'
 
 import { execa } from 'execa'
 
-import { rotateCertificatesOfHosts, type RotationWish } from '../../provision/apply/rotate-hosts.ts'
+import { rotateCertificatesOfHosts, type RotationRequest } from '../../provision/apply/rotate-hosts.ts'
 import { BROKER_UNIT, CERTIFICATE_FILES, QUORUM_UNIT } from '../../provision/commands/host-layout.ts'
 import { Authority } from '../../provision/certificates/authority.ts'
 import { set } from '../../provision/verbs/set.ts'
@@ -54,8 +54,8 @@ await describeWith(both(hostsWithEtcd, kcatProgram), 'three secure hosts', ([nee
     return (await Promise.all(leafs)).map(({ serialNumber }) => serialNumber)
   }
 
-  const rotate = (wish: RotationWish = {}): ReturnType<typeof rotateCertificatesOfHosts> =>
-    rotateCertificatesOfHosts(used.trial.target(), used.trial.place(), wish)
+  const rotate = (request: RotationRequest = {}): ReturnType<typeof rotateCertificatesOfHosts> =>
+    rotateCertificatesOfHosts(used.trial.target(), used.trial.place(), request)
 
   /** Runs `work` while a client writes. No send may fail, and no record may be lost. */
   async function underLoad<T>(work: () => Promise<T>): Promise<T> {

@@ -71,9 +71,9 @@ await describeWith(hostsWithEtcd, 'the consoles of three hosts', (needed) => {
     const { trial } = used
     await Promise.all([used.ledger.close(), used.client.close()])
     await trial.writeClusterFile()
-    const secure = async (wish?: { mode: 'required' }): Promise<unknown> => {
+    const secure = async (request?: { mode: 'required' }): Promise<unknown> => {
       const place = await trial.placeOfFile()
-      return secureHosts(place.target, place, wish)
+      return secureHosts(place.target, place, request)
     }
     await secure()
     await secure({ mode: 'required' })

@@ -46,7 +46,7 @@ await describeWith(hostsWithEtcd, 'topic keys on three hosts', (needed) => {
     await writeAndRead()
   })
 
-  test('a deleted key is critical and stops a restart, and a checkout without the key cures it', async () => {
+  test('a deleted key is critical and stops a restart, and a checkout without the key fixes it', async () => {
     await lose('master-keys')
     expect(await plan.perform(used.trial.place(), {})).toMatchObject({ exitCode: 0 })
     const [keys, lives] = [await keysOnHosts(), await used.trial.invocations('broker.service')]

@@ -186,13 +186,13 @@ async function groupFollowsTo(offset: number): Promise<void> {
 }
 
 /** Our cluster loses all disks, and comes back from its bucket. */
-async function restore(wish: { atMs?: number } = {}): ReturnType<typeof restoreCluster> {
+async function restore(request: { atMs?: number } = {}): ReturnType<typeof restoreCluster> {
   await stopMirror()
   await here.point()
   expect((await checkBackup(here.site, { readAll: true })).json).toMatchObject({ ok: true })
   await here.stop()
   here = new Side([1, 2], here.bucket)
-  const report = await restoreCluster(here.site, { ...YES, ...wish })
+  const report = await restoreCluster(here.site, { ...YES, ...request })
   await here.start()
   return report
 }

@@ -92,7 +92,7 @@ export class NodesWithDisks {
         const totalBytes = sizes[at]! * MIB
         return { fileSystem: disks[at]!, totalBytes, usableBytes: totalBytes - this.usedBytes(disks[at]!) }
       }
-      const surroundings = { network: tcp, files: nodeFiles, lock: lockDirectory, measure, bootId: 'boot' }
+      const context = { network: tcp, files: nodeFiles, lock: lockDirectory, measure, bootId: 'boot' }
       const config = loadConfig(
         {
           ...SETTINGS,
@@ -110,7 +110,7 @@ export class NodesWithDisks {
           clock: systemClock,
           logger: silentLogger,
           random: Math.random,
-          surroundings: { ...surroundings, newUuid: randomUUID },
+          surroundings: { ...context, newUuid: randomUUID },
           onFailure(error) {
             throw error
           },

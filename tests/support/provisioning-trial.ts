@@ -20,7 +20,7 @@ import { ProvisionError } from '../../provision/operator/provision-error.ts'
 import type { BuiltRelease } from '../../provision/release/release.ts'
 import type { RollOptions } from '../../provision/apply/roll.ts'
 import { rollBack, type RollbackResult } from '../../provision/apply/rollback.ts'
-import { wishesOf } from '../../provision/plan/console.ts'
+import { desiredConsole } from '../../provision/plan/console.ts'
 import type { WantedConsoles } from '../../provision/steps/console.ts'
 import type { ReleasedHost } from '../../provision/steps/services.ts'
 import { fulfil, requestOf, type SetResult } from '../../provision/apply/set.ts'
@@ -63,7 +63,7 @@ function inventoryAt(places: readonly Place[]): Inventory {
 /** The consoles that a cluster.yaml with these further keys wants. */
 export function consolesWith(keys: object = {}, places: readonly Place[] = NODES): WantedConsoles {
   const file = parseClusterFile(JSON.stringify({ name: 'demo', nodes: places, ...keys }), CLUSTER_FILE.path)
-  return { ...inventoryAt(places), wishes: wishesOf(file), secrets: new Map() }
+  return { ...inventoryAt(places), wishes: desiredConsole(file), secrets: new Map() }
 }
 
 export interface Wanted extends Pick<ClusterSettings, 'security' | 'processes'> {

@@ -7,13 +7,13 @@ import { type Clock, systemClock } from '../../common/runtime/clock.ts'
 import type { Call, Download, Failure, Stream } from '../../console/api/call.ts'
 import type { Role } from '../../console/api/rights.ts'
 import { allowChanges, logIn, type Session } from '../../console/api/session.ts'
-import { type RunningConsole, startConsole, type Surroundings } from '../../console/console.ts'
+import { type RunningConsole, startConsole, type ConsoleOptions } from '../../console/console.ts'
 import { signToken, type Token } from '../../console/http/tokens.ts'
 import { DEFAULTS, newKey } from '../../console/settings-file.ts'
 import type { ConsoleSecrets, ConsoleSettings, WebSettings } from '../../console/settings.ts'
 import { type RecordedLine, recordingLogger } from './recording-logger.ts'
 
-export interface TestConsoleOptions extends Pick<Surroundings, 'clock' | 'more'> {
+export interface TestConsoleOptions extends Pick<ConsoleOptions, 'clock' | 'more'> {
   /** `host:port` of brokers. */
   readonly bootstrap: string | readonly string[]
   /** The role of a visitor who has not logged in. Default: administrator, and none if `secure` is set. Null: none. */
@@ -137,7 +137,7 @@ export interface TestConsole extends ConsoleClient {
   readonly settings: ConsoleSettings
   readonly secrets: ConsoleSecrets
   readonly log: RecordedLine[]
-  /** Has the picture and the handlers. */
+  /** Has the snapshot and the handlers. */
   readonly running: RunningConsole
   /** Another browser, without a cookie. */
   visitor(): ConsoleClient
@@ -148,7 +148,7 @@ export interface TestConsole extends ConsoleClient {
   stop(): Promise<void>
 }
 
-/** It does not wait for the picture. To see a change at once, call `running.picture.refresh()`. */
+/** It does not wait for the snapshot. To see a change at once, call `running.snapshot.refresh()`. */
 export async function startTestConsole(options: TestConsoleOptions): Promise<TestConsole> {
   const { secure, role = secure ? null : 'administrator', more } = options
   const clock: Clock = options.clock ?? systemClock

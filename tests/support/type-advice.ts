@@ -4,13 +4,13 @@ import process from 'node:process'
 
 import { execa } from 'execa'
 
-import type { Cure } from '../../diagnosis/steps.ts'
+import type { Fix } from '../../diagnosis/steps.ts'
 import { quote } from '../../provision/commands/shell.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '../..')
 const NPM = `npm() { shift 2; [ "$1" != -- ] || shift; ${quote(process.execPath)} ${quote(`${ROOT}/provision/main.ts`)} "$@"; }`
 
-export function commandsIn({ steps = [] }: Partial<Cure>): string[] {
+export function commandsIn({ steps = [] }: Partial<Fix>): string[] {
   return steps.flatMap((step) => ('run' in step ? step.run : []))
 }
 

@@ -43,13 +43,13 @@ export function rememberClock({
   clock,
   logs,
   logger,
-  surroundings,
+  surroundings: context,
 }: RememberingOptions): () => Promise<void> {
   const keep = async (): Promise<void> => {
     for (const directory of logs.healths.filter(({ isOnline }) => isOnline)) {
       const path = `${directory.path}/${CLOCK_MEMORY}`
       try {
-        await replaceFile(surroundings?.files ?? nodeFiles, path, JSON.stringify(clock.memory()))
+        await replaceFile(context?.files ?? nodeFiles, path, JSON.stringify(clock.memory()))
       } catch (error) {
         logger.warn({ error, path }, 'cannot write the time to the log directory')
       }

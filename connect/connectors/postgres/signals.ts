@@ -38,22 +38,26 @@ export async function followSignal(
   if (type !== 'execute-snapshot' && type !== 'stop-snapshot')
     return refuse('Its type must be execute-snapshot, stop-snapshot or log.')
   await watch.look()
-  let wishes
+  let desired
   try {
     const captured = states.all().flatMap(([table, { oid }]) => (watch.listed(oid) ? table : []))
-    wishes = wishesOf(JSON.parse(json || '{}') as Data, captured, type === 'stop-snapshot' ? ['.*'] : [])
+    desired = desiredConsole(
+      JSON.parse(json || '{}') as Data,
+      captured,
+      type === 'stop-snapshot' ? ['.*'] : [],
+    )
   } catch {
     return refuse(`Its data must look like ${EXAMPLE}.`)
   }
-  if (wishes.length === 0) return refuse(`It names no captured table. Its data must look like ${EXAMPLE}.`)
-  for (const { table, filter } of wishes.filter((wish) => wish.filter)) {
+  if (desired.length === 0) return refuse(`It names no captured table. Its data must look like ${EXAMPLE}.`)
+  for (const { table, filter } of desired.filter((request) => request.filter)) {
     // With a parameter and without brackets, Postgres takes only a filter that cannot break out of a later statement.
     const sql = `SELECT FROM ${sqlName(watch.listed(states.get(table)!.oid)!)} WHERE ${filter} LIMIT $1`
     const outcome = await session.attempt(0, () => session.query(sql, [0]))
     if (outcome instanceof Error) return refuse(`Its filter for ${table} is wrong: ${outcome.message}.`)
   }
   flag('signal', undefined)
-  for (const { table, kind, filter } of wishes)
+  for (const { table, kind, filter } of desired)
     if (type === 'execute-snapshot') states.beginReading(table, kind, filter)
     else if (states.get(table)!.read === 'incremental') {
       states.endReading(table)
@@ -63,7 +67,7 @@ export async function followSignal(
   watch.show()
 }
 
-function wishesOf(data: Data, captured: readonly string[], usual: readonly string[]) {
+function desiredConsole(data: Data, captured: readonly string[], usual: readonly string[]) {
   const matching = (given: string): string[] => {
     const name = given.replaceAll('"', '')
     if (captured.includes(name)) return [name]

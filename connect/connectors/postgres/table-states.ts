@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto'
 
 import type { Flat, Position } from '../../plugin/data.ts'
-import type { SnapshotWish } from '../../plugin/plugins.ts'
+import type { SnapshotRequest } from '../../plugin/plugins.ts'
 import { type Context, ON_DRIFT, type Settings } from './settings.ts'
 
 export type TableState = {
@@ -221,7 +221,7 @@ export class TableStates {
 export function snapshotRequests(
   { 'topic.prefix': server }: Settings,
   stored: readonly Position[],
-  { tables, areEmptied, areConfirmed }: SnapshotWish,
+  { tables, areEmptied, areConfirmed }: SnapshotRequest,
 ): Position[] {
   const known = stored
     .filter(({ partition, offset }) => partition['server'] === server && offset['oid'])

@@ -189,11 +189,11 @@ export class TableTopics {
     const isCopy = facts?.cleanup?.isCompacted
     const outcome = isCopy ? await topics.empty(topic) : facts?.cleanup ? 'policy' : 'permission'
     if (outcome === 'done') return log.info(`Deleted the older records of the topic ${topic}.`)
-    const cure =
+    const fix =
       !facts || !(isCopy || this.#mayCompact(table))
         ? 'Delete them with kafka-delete-records, which takes that history from all readers. Then ask for a snapshot of each table in that topic.'
         : `${outcome === 'policy' ? alter(topic) : `${grant(topic)} Or stop the connector, delete the records as an administrator with kafka-delete-records, and resume it.`} Then ${this.#drift.command([table], true)}`
-    const text = `The topic of ${table} keeps its older records, so a reader that starts at its beginning gets rows that are gone. For a log of events, nothing is wrong. For a copy of the table, they must go. ${cure}`
+    const text = `The topic of ${table} keeps its older records, so a reader that starts at its beginning gets rows that are gone. For a log of events, nothing is wrong. For a copy of the table, they must go. ${fix}`
     if (this.#repairs || isCopy) reportLoss(`records of ${table}`, text)
     else log.warn(text)
   }

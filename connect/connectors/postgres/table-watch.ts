@@ -237,10 +237,10 @@ export class TableWatch {
   }
 
   #newColumnText(table: string, column: string, hasKey: boolean): string {
-    const cure = hasKey
+    const fix = hasKey
       ? ` To bring each new column into its topic at once, set ${REPEATS_ROW}=true. That writes one row again. Only stream(topic, captured()) of a release after 0.5.0 leaves it out, so upgrade such applications first.`
       : ''
-    return `${table} has the new column ${column}, and no event has it yet. Until the next change of a row, copies lack the column, and captured() reads it as undefined instead of null. If nothing uses it before then, no action is needed: ${this.#drift.confirmAdvice([table])}${cure}`
+    return `${table} has the new column ${column}, and no event has it yet. Until the next change of a row, copies lack the column, and captured() reads it as undefined instead of null. If nothing uses it before then, no action is needed: ${this.#drift.confirmAdvice([table])}${fix}`
   }
 
   /** Without a list of tables, people choose the tables with their publication. */

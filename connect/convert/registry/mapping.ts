@@ -112,13 +112,13 @@ export class Names {
   readonly #bySchema = new Map<string, string>()
   readonly #taken = new Set<string>()
 
-  of(schema: Schema, wish: (count: number) => string): { name: string; isNew: boolean } {
+  of(schema: Schema, request: (count: number) => string): { name: string; isNew: boolean } {
     const text = schemaText({ ...schema, optional: false }, jsonText)
     const known = this.#bySchema.get(text)
     if (known !== undefined) return { name: known, isNew: false }
     let count = 1
-    while (this.#taken.has(wish(count))) count++
-    const name = wish(count)
+    while (this.#taken.has(request(count))) count++
+    const name = request(count)
     this.#taken.add(name)
     this.#bySchema.set(text, name)
     return { name, isNew: true }

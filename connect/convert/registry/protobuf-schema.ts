@@ -102,11 +102,16 @@ export function protobufTextOf(
     const fullName = within(scope, name)
     const numbers = known.get(fullName) ?? new FieldNumbers()
 
-    function nestedType(schema: Schema, wish: () => string, inner: readonly Field[], path: string): string {
+    function nestedType(
+      schema: Schema,
+      request: () => string,
+      inner: readonly Field[],
+      path: string,
+    ): string {
       let base: string | undefined
       // A message and a field must not have the same name.
       const { name, isNew } = names.of(schema, (count) => {
-        base ??= wish()
+        base ??= request()
         return `${base}${fieldNames.has(base) ? 'Message' : ''}${count > 1 ? count : ''}`
       })
       if (isNew) nested.push(message(fullName, name, inner, path))

@@ -37,8 +37,8 @@ export class Source {
   /** The batches that have offsets of the range. The first fetch asks for `expectedBytes`, and each later one for what the rest seems to need. */
   async *batches({ partition, from, to }: Range, expectedBytes = MAX_FETCH_BYTES): AsyncGenerator<Batch> {
     const { topic, uncommitted = false } = this.#selection
-    for (let position = from, wish = expectedBytes, start = 0; position < to;) {
-      const maxBytes = Math.ceil(Math.min(Math.max(wish, MIN_FETCH_BYTES), MAX_FETCH_BYTES))
+    for (let position = from, request = expectedBytes, start = 0; position < to;) {
+      const maxBytes = Math.ceil(Math.min(Math.max(request, MIN_FETCH_BYTES), MAX_FETCH_BYTES))
       const wanted = { topic, partition, from: position, to, uncommitted, maxBytes }
       const fetched = await fetchFrom(this.#session, wanted)
       this.bytes += fetched.bytes.length
@@ -53,7 +53,7 @@ export class Source {
         if (batch.baseOffset >= to) return
         if (batch.lastOffset < position) continue
         position = batch.lastOffset + 1
-        wish = ((to - position) * batch.sizeBytes) / (position - batch.baseOffset)
+        request = ((to - position) * batch.sizeBytes) / (position - batch.baseOffset)
         await this.#session.decoding?.prepare(batch)
         // The first batch of a log may still have records before the log's start.
         yield batch.baseOffset >= start

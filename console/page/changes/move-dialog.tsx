@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 
-import { type MoveWish, type PlannedMove, planMoves, startMoves } from '../../api/moves.ts'
+import { type MoveRequest, type PlannedMove, planMoves, startMoves } from '../../api/moves.ts'
 import {
   ask,
   bytes,
@@ -87,7 +87,7 @@ export function MoveTopicDialog(props: Closing & { topic?: string }) {
   const [partition, setPartition] = useState<number | null>(null)
   const [replicas, setReplicas] = useState<number | null>(null)
   const [nodes, setNodes] = useState(nodeIds)
-  const wish: MoveWish =
+  const request: MoveRequest =
     partition === null
       ? { of: 'topic', topic, nodes, ...(replicas && { replicas }) }
       : { of: 'partition', topic, partition, nodes }
@@ -97,7 +97,7 @@ export function MoveTopicDialog(props: Closing & { topic?: string }) {
   return (
     <MoveDialog
       title={`Move the replicas of ${topic || 'a topic'}`}
-      wish={topic !== '' && nodes.length > 0 ? wish : null}
+      wish={topic !== '' && nodes.length > 0 ? request : null}
       onClose={props.onClose}
     >
       {props.topic === undefined && (
@@ -140,7 +140,7 @@ function MoveDialog({
   wish,
   onClose,
   children,
-}: Closing & { title: string; wish: MoveWish | null; children: ComponentChildren }) {
+}: Closing & { title: string; wish: MoveRequest | null; children: ComponentChildren }) {
   const [mib, setMib] = useState<number | null>(USUAL_MIB)
   const preview = usePreview(planMoves, wish && { wish })
   const bytesPerSecond = mib && mib * MIB

@@ -181,18 +181,18 @@ function CreateDialog({ onClose }: Closing) {
   const settings = lines.flatMap((line) =>
     line.name && line.value ? [{ name: line.name, value: plainValue(line.name, line.value) }] : [],
   )
-  const wish = {
+  const request = {
     name: name.trim(),
     settings,
     ...(partitions && { partitions }),
     ...(replicas && { replicas }),
   }
-  const preview = usePreview(previewCreate, wish.name === '' ? null : wish)
+  const preview = usePreview(previewCreate, request.name === '' ? null : request)
   const run = async (): Promise<void> => {
     await ask(createTopic, preview.data!.topic)
     onClose()
-    toast(`Created topic ${wish.name}.`)
-    go(href(['topics', wish.name, 'partitions']))
+    toast(`Created topic ${request.name}.`)
+    go(href(['topics', request.name, 'partitions']))
   }
   const nodes = plural(overview.value?.nodes.length ?? 0, 'node')
   return (

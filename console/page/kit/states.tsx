@@ -79,14 +79,14 @@ const FAILURES: Partial<Record<Failed['code'], readonly [IconName, string, strin
 
 /** The failure of a load, in place of the data. */
 export function ErrorState({ error, retry }: { error: Failed; retry?: () => void }) {
-  const [icon, title, cure] = FAILURES[error.code] ?? ['error', 'This could not be loaded']
+  const [icon, title, fix] = FAILURES[error.code] ?? ['error', 'This could not be loaded']
   const click = (): void => void isMended(error).then(retry, retry)
   return (
     <div role="alert">
       <Empty
         icon={icon}
         title={title}
-        action={retry && <Button onClick={click}>{cure ?? 'Try again'}</Button>}
+        action={retry && <Button onClick={click}>{fix ?? 'Try again'}</Button>}
       >
         <Text value={error.message} lines max={2000} />
       </Empty>

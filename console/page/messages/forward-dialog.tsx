@@ -6,7 +6,7 @@ import {
   type Forward,
   type ForwardAccount,
   forwardRecords,
-  type ForwardWish,
+  type ForwardRequest,
   type Position,
   positionsText,
   previewForward,
@@ -34,26 +34,26 @@ import {
 } from '../kit/index.ts'
 
 /** The dialog is open while this is set. */
-export const forwarded = signal<ForwardWish | null>(null)
+export const forwarded = signal<ForwardRequest | null>(null)
 
 interface Done {
   readonly forward: Forward
   readonly account: ForwardAccount
-  /** The wish for the hits that the preview has not reached. */
-  readonly next: ForwardWish | undefined
+  /** The request for the hits that the preview has not reached. */
+  readonly next: ForwardRequest | undefined
 }
 
 /** The account appears even if the visitor has closed the dialog while the console was sending. */
 const done = signal<Done | null>(null)
 
-function open(wish: ForwardWish | null): void {
-  forwarded.value = wish
+function open(request: ForwardRequest | null): void {
+  forwarded.value = request
   done.value = null
 }
 
 const close = (): void => open(null)
 
-export function ForwardButton({ source, ...button }: ButtonProps & Pick<ForwardWish, 'source'>) {
+export function ForwardButton({ source, ...button }: ButtonProps & Pick<ForwardRequest, 'source'>) {
   return (
     <Button
       {...button}
@@ -70,18 +70,18 @@ export function ForwardDialog() {
   return forwarded.value && <Form key={JSON.stringify(forwarded.value)} {...forwarded.value} />
 }
 
-function Form({ source, ...first }: ForwardWish) {
+function Form({ source, ...first }: ForwardRequest) {
   const [typed, setTyped] = useState(first.target)
   const [keepsPartitions, setKeepsPartitions] = useState(first.keepsPartitions ?? false)
   const target = typed.trim()
   const names = topics.value.flatMap(({ name, isInternal }) =>
     isInternal || name === source.topic ? [] : [name],
   )
-  const wish = { source, target, keepsPartitions }
-  const preview = usePreview(previewForward, names.includes(target) ? wish : null)
+  const request = { source, target, keepsPartitions }
+  const preview = usePreview(previewForward, names.includes(target) ? request : null)
   const { forward, rest, remarks = [] } = preview.data ?? {}
   const isOne = 'offset' in source
-  const next = rest && !isOne ? { ...wish, source: { ...source, rest } } : undefined
+  const next = rest && !isOne ? { ...request, source: { ...source, rest } } : undefined
   const amount = forward?.positions.length ?? 0
   const run = () =>
     preview.confirm(send(forward!).then((account) => (done.value = { forward: forward!, account, next })))

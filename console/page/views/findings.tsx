@@ -1,8 +1,8 @@
-/** Problems with their causes and cures, as `doctor` explains them. */
+/** Problems with their causes and fixes, as `doctor` explains them. */
 import type { ComponentChildren } from 'preact'
 
 import type { Finding, Severity } from '../../../diagnosis/finding.ts'
-import { cureIn } from '../../../diagnosis/steps.ts'
+import { fixIn } from '../../../diagnosis/steps.ts'
 import { Badge, Command, Facts, href, Icon, Text, type Tone, TONE_ICONS } from '../kit/index.ts'
 
 export const SEVERITY_TONES = {
@@ -17,10 +17,10 @@ export function keyOf({ kind, node, about }: Finding): string {
   return JSON.stringify([kind, node, about])
 }
 
-export function Cure({ finding }: { finding: Finding }) {
+export function FixSteps({ finding }: { finding: Finding }) {
   return (
-    <div class="cure">
-      {cureIn(finding).steps.map((step) =>
+    <div class="fix">
+      {fixIn(finding).steps.map((step) =>
         'run' in step ? (
           <Command text={step.run} />
         ) : (
@@ -77,7 +77,7 @@ export function FindingCard({ finding, aside, effects = [] }: FindingProps) {
           </p>
         )),
     ],
-    ['What to do', finding.command && <Cure finding={finding} />],
+    ['What to do', finding.command && <FixSteps finding={finding} />],
     [
       'Look at',
       links.length > 0 && (
@@ -117,3 +117,6 @@ export function Findings({ findings }: { findings: readonly Finding[] }) {
     </>
   )
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { FixSteps as Cure }

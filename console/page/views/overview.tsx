@@ -36,7 +36,7 @@ import {
   whenRead,
   WithOverview,
 } from './common.tsx'
-import { Cure } from './findings.tsx'
+import { FixSteps } from './findings.tsx'
 import { NoGroups, NoTopics } from './first-steps.tsx'
 import { NodesTable } from './nodes.tsx'
 import { verdictOf } from './verdict.ts'
@@ -113,7 +113,7 @@ function Headline({ overview }: { overview: Overview }) {
             <p class="sentence">
               <Text value={worst.cause} lines />
             </p>
-            <Cure finding={worst} />
+            <FixSteps finding={worst} />
           </div>
         )}
       </div>

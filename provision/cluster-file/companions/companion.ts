@@ -29,7 +29,7 @@ export interface Port {
   readonly isOptional?: true
 }
 
-interface Description<Wishes, Name, Part extends string> {
+interface Description<Desired, Name, Part extends string> {
   /** Names the unit, the Unix and Kafka users, the folders, the log, the folder of its sources, and the release's feature. */
   readonly name: Name
   /** For sentences: "the worker". */
@@ -56,20 +56,20 @@ interface Description<Wishes, Name, Part extends string> {
   /** diagnosis/ has findings for this service, in the place of `service-down`. */
   readonly hasOwnFindings?: true
   /** Undefined if the cluster does without the service. */
-  wished(file: Described): Wishes | undefined
-  memoryMiB(wishes: Wishes): number
-  ports(wishes: Wishes, file: Described): readonly Port[]
+  wished(file: Described): Desired | undefined
+  memoryMiB(desired: Desired): number
+  ports(desired: Desired, file: Described): readonly Port[]
   /** The port on loopback where GET /health answers 200. Without it, a running service counts as ready. */
-  healthPort?(wishes: Wishes): number
+  healthPort?(desired: Desired): number
   /** Checks the rules that the schema cannot express, except for clashes of ports and of user names. */
   check?(file: Checked, report: Report): void
 }
 
-export interface Companion<Wishes = object, Name = string, Part extends string = string>
-  extends Description<Wishes, Name, Part>, CompanionLayout {}
+export interface Companion<Desired = object, Name = string, Part extends string = string>
+  extends Description<Desired, Name, Part>, CompanionLayout {}
 
-export function companion<Wishes extends object, Name extends string, Part extends string = never>(
-  description: Description<Wishes, Name, Part>,
-): Companion<Wishes, Name, Part> {
+export function companion<Desired extends object, Name extends string, Part extends string = never>(
+  description: Description<Desired, Name, Part>,
+): Companion<Desired, Name, Part> {
   return { ...description, ...companionLayout(description.name, description.settingsFile) }
 }

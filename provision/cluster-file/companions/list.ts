@@ -33,7 +33,7 @@ export function secretPartsOf({ secrets = {} }: Companion): SecretPart[] {
   return Object.keys(secrets) as SecretPart[]
 }
 
-export function wishedIn(file: Described): { readonly companion: Listed; readonly wishes: object }[] {
+export function desiredIn(file: Described): { readonly companion: Listed; readonly wishes: object }[] {
   return COMPANIONS.flatMap((companion) => {
     const wishes = companion.wished(file)
     return wishes === undefined ? [] : [{ companion, wishes }]
@@ -45,7 +45,7 @@ export interface CompanionPort extends Port {
 }
 
 export function companionPorts(file: Described): CompanionPort[] {
-  return wishedIn(file).flatMap(({ companion, wishes }) =>
+  return desiredIn(file).flatMap(({ companion, wishes }) =>
     companion.ports(wishes, file).map((port) => ({ ...port, companion })),
   )
 }

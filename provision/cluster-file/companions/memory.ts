@@ -1,6 +1,6 @@
 /** Adds up the memory of a node. Preflight and the stack use this one sum (docs/sizing.md). */
 import type { Described } from './companion.ts'
-import { wishedIn } from './list.ts'
+import { desiredIn } from './list.ts'
 
 /** For the kernel, the system's services and people on the host. */
 export const SYSTEM_MEMORY_MIB = 1024
@@ -19,9 +19,9 @@ export interface NodeMemory {
   readonly memoryParts?: string
 }
 
-export function nodeMemory(file: Described, wished = wishedIn(file)): NodeMemory {
+export function nodeMemory(file: Described, desired = desiredIn(file)): NodeMemory {
   const { broker, quorum } = file
-  const parts = wished.map(({ companion, wishes }) => ({
+  const parts = desired.map(({ companion, wishes }) => ({
     name: companion.name,
     mib: companion.memoryMiB(wishes),
   }))

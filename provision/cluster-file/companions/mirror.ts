@@ -22,7 +22,7 @@ export interface MirrorSettings {
   readonly memoryMiB?: number
 }
 
-export interface MirrorWishes extends MirrorSettings {
+export interface DesiredMirror extends MirrorSettings {
   readonly port: number
   readonly memoryMiB: number
 }
@@ -38,7 +38,7 @@ export const MIRROR = companion({
   state: 'disposable',
   inBundle: ['log'],
   secrets: { sources: 'mirror-source' },
-  wished: ({ mirror }): MirrorWishes | undefined =>
+  wished: ({ mirror }): DesiredMirror | undefined =>
     mirror && { port: MIRROR_PORT, memoryMiB: 512, ...mirror },
   memoryMiB: ({ memoryMiB }) => memoryMiB,
   ports: ({ port }) => [

@@ -9,7 +9,7 @@ export interface SchemasSettings {
   readonly tls?: { readonly certificate: string; readonly key: string }
 }
 
-export interface SchemasWishes {
+export interface DesiredRegistry {
   readonly port: number
   readonly memoryMiB: number
   /** Only with `monitoring`. */
@@ -31,7 +31,7 @@ export const SCHEMAS = companion({
   restart: 'in turns',
   state: 'disposable',
   inBundle: ['log'],
-  wished({ schemas, monitoring }): SchemasWishes | undefined {
+  wished({ schemas, monitoring }): DesiredRegistry | undefined {
     if (!schemas) return undefined
     const {
       port = SCHEMAS_PORT,

@@ -19,7 +19,7 @@ import { paragraphs, section, summaryOf } from './report.ts'
 import { onAllNodes, type Site, tellBytes } from './site.ts'
 import { ageText } from '../../../diagnosis/words.ts'
 import { setAsideIn, setAsideText } from './deleted-topics.ts'
-import { type MomentWish, refuseOldPoint, usualAgeMs } from './moment.ts'
+import { type MomentRequest, refuseOldPoint, usualAgeMs } from './moment.ts'
 import { type NewSettings, safeCluster } from './safe-cluster.ts'
 import { checkRoom } from './stage.ts'
 import { securityModeOf } from '../../plan/security.ts'
@@ -27,7 +27,7 @@ import { BUCKET_KEYS } from '../../../broker/config/keys/broker-bucket.ts'
 
 const INTERVAL = 'bucket.backup.interval.ms'
 
-export interface Drill extends MomentWish {
+export interface Drill extends MomentRequest {
   readonly readAll: boolean
   /** Default: the age of a healthy backup if its cluster answers, and else no limit. */
   readonly maxAgeMs?: number | undefined

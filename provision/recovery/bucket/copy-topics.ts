@@ -16,7 +16,7 @@ import {
   isoOf,
   momentFindings,
   momentRemarks,
-  type MomentWish,
+  type MomentRequest,
   refuseEarlierRelease,
   requestPoint,
 } from './moment.ts'
@@ -53,21 +53,21 @@ const ATTEMPTS = 3
 /** They name brokers of the original, or need a bucket. */
 const OF_THE_ORIGINAL = /^(remote\.|local\.retention\.)|\.throttled\.replicas$/
 
-export interface CopyWish extends MomentWish {
+export interface CopyRequest extends MomentRequest {
   /** Names, separated by commas, like the next one. */
   readonly topic: string
   readonly as?: string | undefined
   readonly id?: string | undefined
 }
 
-export async function copyTopics(site: Site, wish: CopyWish, consent: Consent): Promise<Outcome> {
+export async function copyTopics(site: Site, request: CopyRequest, consent: Consent): Promise<Outcome> {
   const { ask, progress, clock } = site
-  const [sources, names] = namesIn(wish)
+  const [sources, names] = namesIn(request)
   const top = await ask('readTop', {})
   refuseEarlierRelease(top, 'copies of topics')
   const cluster = await ask('readCluster', {})
   refuseTakenNames(names, cluster)
-  const [moment, originals, stored] = await progress.step('read', () => read(site, sources, wish))
+  const [moment, originals, stored] = await progress.step('read', () => read(site, sources, request))
   const isOwn = top.owner?.clusterId === cluster.clusterId
   const waiting = isOwn
     ? await waitingRemarks(site, moment, originals, stored)
@@ -159,7 +159,7 @@ function lossesOfCopy(topic: PlannedTopic): string[] {
   return [...empty, ...lossesOf({ ...topic, partitions: 0 })]
 }
 
-function namesIn({ topic, as = topic, id }: CopyWish): [sources: string[], names: string[]] {
+function namesIn({ topic, as = topic, id }: CopyRequest): [sources: string[], names: string[]] {
   const [sources = [], names = []] = [topic, as].map((list) => list.split(',').map((name) => name.trim()))
   if (names.length !== sources.length || new Set(names.map(plainName)).size !== names.length)
     throw new UsageError(`--as ${as}: each topic of --topic ${topic} needs one name of its own`)
@@ -200,22 +200,22 @@ export function refuseAbsent(name: string, id: string, { point, withLater }: Mom
 async function read(
   site: Site,
   sources: readonly string[],
-  wish: CopyWish,
+  request: CopyRequest,
 ): Promise<[Moment, originals: PlannedTopic[], lastUploads: StoredTopic[]]> {
   // The logs go on meanwhile, so each node needs the same time.
-  const fixed = { ...wish, atMs: wish.atMs ?? (wish.withLater ? site.clock.now() : undefined) }
+  const fixed = { ...request, atMs: request.atMs ?? (request.withLater ? site.clock.now() : undefined) }
   const [stored, roughly] = await Promise.all([
     site.ask('survey', { depth: 'manifests' }),
     chooseMoment(site, fixed, []),
   ])
   const ids = sources.map((name) => {
-    const id = wish.id ?? idAt(name, roughly, stored)
+    const id = request.id ?? idAt(name, roughly, stored)
     if (stored.some((each) => each.id === id && each.partitions.some(({ state }) => state !== 'purged')))
       return id!
     const others = section('It has', [...new Set(stored.flatMap((each) => each.name ?? []))].sort())
     throw new ProvisionError(
       paragraphs(
-        `${site.url} has no topic ${name}${wish.id ? ` with the id ${wish.id}` : ''}. Nothing was changed.`,
+        `${site.url} has no topic ${name}${request.id ? ` with the id ${request.id}` : ''}. Nothing was changed.`,
         others,
       ),
     )
@@ -296,3 +296,6 @@ async function create(
       'See npm run provision -- doctor, and run this again for these topics. The downloads are kept',
   )
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type CopyRequest as CopyWish }

@@ -10,7 +10,7 @@ import { isWithoutBackup } from '../../../broker/bucket/left-out.ts'
 /** A healthy backup has a complete point that is younger than two intervals and this time. */
 const SLACK_MS = 120_000
 
-export type MomentWish = Pick<Moment, 'atMs' | 'withLater'> & Pick<PointSearch, 'without'>
+export type MomentRequest = Pick<Moment, 'atMs' | 'withLater'> & Pick<PointSearch, 'without'>
 
 export interface MomentFindings {
   /** Null if each partition ends with its last upload. */
@@ -33,10 +33,10 @@ export function refuseEarlierRelease({ knowsPoints }: Top, what: string): void {
 /** Throws ProvisionError if the bucket does not reach back to `atMs`. */
 export async function chooseMoment(
   { ask, url }: Site,
-  wish: MomentWish,
+  request: MomentRequest,
   topicIds?: readonly string[],
 ): Promise<Moment> {
-  const { atMs, withLater, without } = wish
+  const { atMs, withLater, without } = request
   if (withLater === true && atMs === undefined) return { withLater }
   const { point, oldestMs } = await ask('findPoint', { atMs, without, topicIds: withLater ? [] : topicIds })
   if (point !== undefined || atMs === undefined || withLater === true) return { point, atMs, withLater }
@@ -131,3 +131,6 @@ export function refuseOldPoint(moment: Moment, topics: readonly PlannedTopic[]):
     ].join('\n'),
   )
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type MomentRequest as MomentWish }

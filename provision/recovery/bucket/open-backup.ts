@@ -13,7 +13,7 @@ import { openSealed } from '../../secrets/secrets-file.ts'
 import { refuseLaterRelease } from './planned-topic.ts'
 import type { Site } from './site.ts'
 import type { Moment } from '../../../broker/bucket/restore/moment.ts'
-import { chooseMoment, type MomentWish, refuseEarlierRelease } from './moment.ts'
+import { chooseMoment, type MomentRequest, refuseEarlierRelease } from './moment.ts'
 
 export interface SharedSecrets {
   readonly team: Team
@@ -34,14 +34,14 @@ export interface OpenedBackup {
 }
 
 /** Throws ProvisionError if there is no backup, or if this person or this release cannot read it. */
-export function openBackup(site: Site, wish: MomentWish = {}): Promise<OpenedBackup> {
+export function openBackup(site: Site, request: MomentRequest = {}): Promise<OpenedBackup> {
   const { ask, progress, url } = site
   return progress.step('read', async (result) => {
     const top = await ask('readTop', {})
     const keys = await ownKeys()
     const [shared, snapshot] = [await openSecrets(top, keys), await openMetadata(top, keys)]
-    if (wish.atMs !== undefined) refuseEarlierRelease(top, '--at')
-    const moment = top.knowsPoints && { ...(await chooseMoment(site, wish)), withLaterSchemas: true }
+    if (request.atMs !== undefined) refuseEarlierRelease(top, '--at')
+    const moment = top.knowsPoints && { ...(await chooseMoment(site, request)), withLaterSchemas: true }
     const stored = await ask('survey', { depth: 'listing', moment })
     if (top.metadata === undefined && stored.length === 0)
       throw new ProvisionError(
@@ -49,7 +49,7 @@ export function openBackup(site: Site, wish: MomentWish = {}): Promise<OpenedBac
       )
     refuseLaterRelease(stored)
     result(url)
-    return { owner: top.owner, snapshot, shared, stored, moment, without: wish.without }
+    return { owner: top.owner, snapshot, shared, stored, moment, without: request.without }
   })
 }
 

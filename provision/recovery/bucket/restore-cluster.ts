@@ -30,7 +30,7 @@ import {
 import { type Consent, onAllNodes, type Site } from './site.ts'
 import { checkRoom, stage, surveyed } from './stage.ts'
 import { safeCluster, type NewSettings, type SafeCluster } from './safe-cluster.ts'
-import { chooseMoment, momentFindings, type MomentWish, refuseOldPoint } from './moment.ts'
+import { chooseMoment, momentFindings, type MomentRequest, refuseOldPoint } from './moment.ts'
 import { keysOfTopics, misfitsOf } from './planned-topic.ts'
 
 export interface NewSite extends Site, NewSettings {
@@ -40,7 +40,7 @@ export interface NewSite extends Site, NewSettings {
   readonly load: (entries: readonly KeyValue[]) => Promise<void>
 }
 
-export interface ClusterConsent extends Consent, MomentWish {
+export interface ClusterConsent extends Consent, MomentRequest {
   /** Go on although the old cluster runs, or although a restore on other machines is not finished. */
   readonly takeOver: boolean
 }
@@ -151,10 +151,10 @@ async function loadedEarlier(
 async function refuseOtherMoment(
   site: Site,
   { pointAt = null }: RestoredCluster,
-  wish: MomentWish,
+  request: MomentRequest,
 ): Promise<void> {
-  if (wish.atMs === undefined && wish.withLater !== true) return
-  if (momentFindings(await chooseMoment(site, wish), []).pointAt === pointAt) return
+  if (request.atMs === undefined && request.withLater !== true) return
+  if (momentFindings(await chooseMoment(site, request), []).pointAt === pointAt) return
   throw new ProvisionError(
     `an earlier run has restored ${pointAt === null ? 'the last uploads' : `the point from ${pointAt}`} already. Nothing was changed. ` +
       'To finish it, leave out --at and --with-later. For another time, finish it, destroy the cluster with its data, and restore again',

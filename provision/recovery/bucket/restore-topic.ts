@@ -43,7 +43,7 @@ import {
   isoOf,
   momentFindings,
   momentRemarks,
-  type MomentWish,
+  type MomentRequest,
   refuseEarlierRelease,
   requestPoint,
 } from './moment.ts'
@@ -55,18 +55,18 @@ const MARKS_MS = 10_000
 const POLL_MS = 250
 const ATTEMPTS = 3
 
-export interface TopicWish extends Choice, MomentWish {
+export interface RestoreRequest extends Choice, MomentRequest {
   /** The topic's new name. */
   readonly as?: string | undefined
   /** Also check the tiered records, which no download reads. */
   readonly readAll?: boolean
 }
 
-export async function restoreTopic(site: Site, wish: TopicWish, consent: Consent): Promise<Outcome> {
-  const name = wish.as ?? wish.topic
-  const isPast = wish.atMs !== undefined
-  if (wish.topic.includes(',')) {
-    if (isPast && wish.as !== undefined) return copyTopics(site, wish, consent)
+export async function restoreTopic(site: Site, request: RestoreRequest, consent: Consent): Promise<Outcome> {
+  const name = request.as ?? request.topic
+  const isPast = request.atMs !== undefined
+  if (request.topic.includes(',')) {
+    if (isPast && request.as !== undefined) return copyTopics(site, request, consent)
     throw new UsageError(
       'several topics need --source, or --at and --as. Restore deleted topics one by one, with the same --at',
     )
@@ -77,7 +77,8 @@ export async function restoreTopic(site: Site, wish: TopicWish, consent: Consent
   if (isPast) refuseEarlierRelease(top, '--at')
   const presentId = cluster.topics.find((topic) => topic.name === name)?.id
   const unfinished = stored.find(
-    (each) => each.id === presentId && (wish.id ?? presentId) === presentId && each.deletedMs !== undefined,
+    (each) =>
+      each.id === presentId && (request.id ?? presentId) === presentId && each.deletedMs !== undefined,
   )
   if (unfinished !== undefined) {
     const found = { topics: [summaryOf({ ...plannedFrom(unfinished), name })], losses: [], remarks: [] }
@@ -86,16 +87,17 @@ export async function restoreTopic(site: Site, wish: TopicWish, consent: Consent
       'give its groups their offsets',
       name,
     )
-    const { offsets } = isPast ? await pastOf(site, wish, unfinished.id, stored) : {}
+    const { offsets } = isPast ? await pastOf(site, request, unfinished.id, stored) : {}
     return site.changing(`restore the group offsets of ${name}`, () => finish(site, found, [], { offsets }))
   }
-  const id = wish.id ?? (isPast ? idAt(wish.topic, await chooseMoment(site, wish, []), stored) : undefined)
-  if (isPast && cluster.topics.some((each) => each.id === id)) return copyTopics(site, wish, consent)
-  const [chosen, ...others] = candidatesFor({ ...wish, id }, holdings, isPast)
-  refuseTakenName(name, { ...wish, id: chosen!.id }, cluster)
+  const id =
+    request.id ?? (isPast ? idAt(request.topic, await chooseMoment(site, request, []), stored) : undefined)
+  if (isPast && cluster.topics.some((each) => each.id === id)) return copyTopics(site, request, consent)
+  const [chosen, ...others] = candidatesFor({ ...request, id }, holdings, isPast)
+  refuseTakenName(name, { ...request, id: chosen!.id }, cluster)
   await whenFinal(site, chosen!)
-  const { moment = {}, offsets, remark } = isPast ? await pastOf(site, wish, chosen!.id, stored) : {}
-  refuseAbsent(wish.topic, chosen!.id, moment)
+  const { moment = {}, offsets, remark } = isPast ? await pastOf(site, request, chosen!.id, stored) : {}
+  refuseAbsent(request.topic, chosen!.id, moment)
   const [then = nothingStored(chosen!.id)] = await site.ask('survey', {
     topicIds: [chosen!.id],
     depth: 'listing',
@@ -112,7 +114,7 @@ export async function restoreTopic(site: Site, wish: TopicWish, consent: Consent
     remarks: [
       ...safe.remarks,
       ...(keepsMirror ? mirrorRemarks([topic]) : endedMirrorRemarks(former, name)),
-      ...(isPast && !wish.withLater ? [] : remarksOn(topic, others, cluster)),
+      ...(isPast && !request.withLater ? [] : remarksOn(topic, others, cluster)),
       ...(isPast ? [remark!, ...momentRemarks(moment, [topic])] : []),
     ],
     ...(isPast && momentFindings(moment, [topic])),
@@ -124,7 +126,7 @@ export async function restoreTopic(site: Site, wish: TopicWish, consent: Consent
   await checkRoom(site, [topic])
   await consent.confirm(
     paragraphs(findingsText(found), retentionText(consent)),
-    `download ${wish.topic} and create it as ${name}`,
+    `download ${request.topic} and create it as ${name}`,
     name,
   )
   return site.changing(`restore the topic ${name} (${topic.id})`, async () => {
@@ -132,7 +134,7 @@ export async function restoreTopic(site: Site, wish: TopicWish, consent: Consent
       site,
       safe.topic,
       cluster,
-      { ...wish, ...consent },
+      { ...request, ...consent },
       top.knowsPoints && moment,
     )
     const unreadable = top.knowsPoints ? await site.ask('tryKeys', { topics: keysOfTopics(topics) }) : []
@@ -158,12 +160,12 @@ interface Past {
 /** With their later offsets, groups would skip records whose output the restore has undone. */
 async function pastOf(
   site: Site,
-  wish: TopicWish,
+  request: RestoreRequest,
   topicId: string,
   stored: readonly StoredTopic[],
 ): Promise<Past> {
   const internal = stored.flatMap(({ id, name = '' }) => (isInternalTopic(name) ? id : []))
-  const moment = await chooseMoment(site, wish, [topicId, ...internal])
+  const moment = await chooseMoment(site, request, [topicId, ...internal])
   const { point } = moment
   const lacking = (why: string): Past => ({
     moment,
@@ -178,7 +180,7 @@ async function pastOf(
 
 function refuseTakenName(
   name: string,
-  { topic, id, atMs, withLater }: TopicWish,
+  { topic, id, atMs, withLater }: RestoreRequest,
   { topics }: LiveCluster,
 ): void {
   const other = topics.find((each) => plainName(each.name) === plainName(name))?.name
@@ -258,7 +260,7 @@ async function bringBack(
   site: Site,
   topic: PlacedTopic,
   { clusterId }: LiveCluster,
-  wish: TopicWish & Consent,
+  request: RestoreRequest & Consent,
   moment: Moment | undefined,
 ): Promise<Staged> {
   const { ask, progress } = site
@@ -270,16 +272,16 @@ async function bringBack(
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     // Before the download, which is quick if an earlier attempt has done it.
     const cluster = await ask('readCluster', {})
-    refuseTakenName(name, { ...wish, id: topicId }, cluster)
+    refuseTakenName(name, { ...request, id: topicId }, cluster)
     const brokers = cluster.brokers.filter(({ id }) => ids.has(id))
     if (brokers.length < ids.size) break
     const taken = await surveyed(
       site,
       [topic],
       [topicId],
-      wish.readAll && attempt === 0 ? 'content' : 'listing',
+      request.readAll && attempt === 0 ? 'content' : 'listing',
     )
-    const staged = await stage(site, taken, { clusterId, topicId, acceptLoss: wish.acceptLoss })
+    const staged = await stage(site, taken, { clusterId, topicId, acceptLoss: request.acceptLoss })
     losses.push(...staged.losses)
     const entries = entriesOf(staged.topics[0]!)
     if (await progress.step('create', () => ask('publish', { name, entries, brokers })))
@@ -326,3 +328,6 @@ function groupsText({ groups, left }: GroupsBack, name: string): string {
     section('These groups refuse their offsets. Stop their consumers, and run this again', lines(false)),
   )
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type RestoreRequest as TopicWish }

@@ -16,7 +16,7 @@ import { withoutRetention, type PlacedTopic } from './planned-topic.ts'
 import type { Consent } from './site.ts'
 
 /** What the restored topics will meet. */
-export interface Surroundings extends Pick<Consent, 'acceptSettings' | 'keepRecords'> {
+export interface RestoreContext extends Pick<Consent, 'acceptSettings' | 'keepRecords'> {
   /** Each set of settings with which a broker will work. */
   readonly brokers: readonly Settings[]
   /** The topics of cluster.yaml. Their settings are applied after the restore. */
@@ -41,16 +41,16 @@ const SOON_MS = 3_600_000
 /** Retention begins with the first broker, long before `apply` reaches the topics. So these keys of cluster.yaml cannot wait. */
 const REMOVING = /^(retention\.|cleanup\.policy|min\.compaction\.|delete\.retention\.)/
 
-export function safeTopic(planned: PlacedTopic, around: Surroundings): SafeTopic {
+export function safeTopic(planned: PlacedTopic, around: RestoreContext): SafeTopic {
   const { brokers, acceptSettings, keepRecords, nowMs } = around
   const { name, assignment } = planned
-  const wish = mapOf(around.wished?.[name]?.settings ?? {})
+  const request = mapOf(around.wished?.[name]?.settings ?? {})
   const side = (broker: Settings, ...own: Settings[]): InEffect => ({
     broker,
     topics: new Map([[name, merged(own)]]),
   })
   const configsWith = (own: Settings): TopicConfig[] =>
-    brokers.map((broker) => configOf(broker).topic(merged([own, wish])))
+    brokers.map((broker) => configOf(broker).topic(merged([own, request])))
   let own = mapOf((keepRecords ? withoutRetention(planned) : planned).configs)
   const doubted = doubtedLimits(planned, configsWith(own), around)
   const before = side(
@@ -61,26 +61,26 @@ export function safeTopic(planned: PlacedTopic, around: Surroundings): SafeTopic
   // With too few replicas, the former minimum would refuse all records.
   const may = ({ key, before: value }: Weakening): boolean =>
     !acceptSettings &&
-    !wish.has(key) &&
+    !request.has(key) &&
     (key !== 'min.insync.replicas' || Number(value) <= assignment[0]!.length)
   const kept = brokers.flatMap((broker) => {
-    const found = withSaferTopics(before, side(broker, own, wish), may).kept
+    const found = withSaferTopics(before, side(broker, own, request), may).kept
     own = new Map([...own, ...found.map(({ key, before: value }) => [key, value] as const)])
     return found
   })
   const left = brokers
-    .flatMap((broker) => weakenings(before, side(broker, own, wish)))
+    .flatMap((broker) => weakenings(before, side(broker, own, request)))
     .filter(({ topic }) => topic === name)
   const lifted = keepRecords ? [] : doubted.filter((key) => own.get(key) === '-1')
   const isExpired = configsWith(own).some((config) => isTooOld(planned, config, nowMs) === true)
   return {
     topic: {
       ...planned,
-      configs: Object.fromEntries([...own, ...[...wish].filter(([key]) => REMOVING.test(key))]),
+      configs: Object.fromEntries([...own, ...[...request].filter(([key]) => REMOVING.test(key))]),
     },
     kept,
     left,
-    wished: left.filter(({ key }) => wish.has(key)),
+    wished: left.filter(({ key }) => request.has(key)),
     remarks: [
       ...lifted.map(
         (key) =>
@@ -99,7 +99,7 @@ export function safeTopic(planned: PlacedTopic, around: Surroundings): SafeTopic
 function doubtedLimits(
   topic: PlacedTopic,
   configs: readonly TopicConfig[],
-  { overrides, keepRecords, nowMs }: Surroundings,
+  { overrides, keepRecords, nowMs }: RestoreContext,
 ): string[] {
   const isKnown = (key: string): boolean =>
     topic.inherited !== undefined || key in topic.configs || overrides?.has(`log.${key}`) === true
@@ -134,3 +134,6 @@ export function mapOf(settings: Readonly<Record<string, string | number | boolea
 export function merged(all: readonly (Settings | undefined)[]): Settings {
   return new Map(all.flatMap((settings) => [...(settings ?? [])]))
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type RestoreContext as Surroundings }

@@ -64,8 +64,8 @@ async function certificateOn(
   return parseCertificates((await host.run(lookAtCertificates(file))).stdout).get(file)
 }
 
-/** What cluster.yaml wished at the last `apply`. Undefined if no host knows. */
-export function wishesOn<Own extends Wanted>(
+/** The desired state of the last `apply`. Undefined if no host knows. */
+export function desiredOn<Own extends Wanted>(
   { requiredWishes = [] }: Installer<Own>,
   hosts: readonly { readonly found: Pick<FoundCompanion, 'wishes'> }[],
 ): Own['wishes'] | undefined {
@@ -79,11 +79,11 @@ export function wishesOn<Own extends Wanted>(
 export function remembered(
   { companion, showsWishes }: Installer,
   { host, found }: CompanionHost,
-  wishes: object,
+  desired: object,
 ): Pending[] {
   const due = fileDifferences(
     host,
-    { path: companion.wishesPath, text: jsonText(wishes), ...PUBLIC },
+    { path: companion.wishesPath, text: jsonText(desired), ...PUBLIC },
     found.wishes,
   )
   return showsWishes === false
@@ -104,7 +104,7 @@ export async function installation(
   const own = installer.files(wishes, place)
   const certificate = certificateChanges(installer, place, wanted, nowMs)
   const { digest, unit } = unitOf(installer, place, wishes, own, certificate !== undefined)
-  const former = wishesOn(installer, [node])
+  const former = desiredOn(installer, [node])
   const dropped = (former === undefined ? [] : installer.files(former, place)).filter(
     ({ name }) => !own.some((file) => file.name === name),
   )
@@ -127,10 +127,10 @@ export async function installation(
 }
 
 /** Throws ProvisionError. */
-export async function awaitReady(installer: Installer, node: Node, wishes: object): Promise<void> {
+export async function awaitReady(installer: Installer, node: Node, desired: object): Promise<void> {
   if (installer.awaitReady !== undefined) return void (await installer.awaitReady(node))
   const { companion } = installer
-  if (await answers(companion, node, wishes, READY_WITHIN_S)) return
+  if (await answers(companion, node, desired, READY_WITHIN_S)) return
   throw new ProvisionError(
     `${node.host.name}: ${companion.title} is not ready after ${READY_WITHIN_S} s. ` +
       `To see why: npm run provision -- logs --unit ${companion.name} --node ${node.inventory.id} --no-follow`,
@@ -140,10 +140,10 @@ export async function awaitReady(installer: Installer, node: Node, wishes: objec
 export async function answers(
   companion: Companion,
   { host }: Node,
-  wishes: object,
+  desired: object,
   patienceS = 0,
 ): Promise<boolean> {
-  const port = companion.healthPort?.(wishes)
+  const port = companion.healthPort?.(desired)
   if (port === undefined) return true
   return (
     (await host.attempt(askHealth(port, patienceS), { timeoutMs: (patienceS + 30) * 1_000 })).exitCode === 0
@@ -210,13 +210,13 @@ function certificateChanges(
 function unitOf(
   installer: Installer,
   place: HostPlace,
-  wishes: object,
+  desired: object,
   own: readonly CompanionFile[],
   hasTls: boolean,
 ): { digest: string; unit: HostFile } {
   const { companion } = installer
   const template = readFileSync(path.join(TEMPLATES, companion.unit), 'utf8')
-  const memoryMiB = companion.memoryMiB(wishes)
+  const memoryMiB = companion.memoryMiB(desired)
   // The secrets have a random key, so the digest gives none of them away.
   const digest = sha256Of(
     installer.digested?.(place.releaseId!, template, own) ??

@@ -1,7 +1,7 @@
 /** Lists the installers, and reads what cluster.yaml wants of each. */
 import { COMPANION_NAMES, type CompanionName } from '../../cluster-file/companions/list.ts'
 import { settingsOf, type HostsTarget } from '../../hosts/fleet.ts'
-import { wishedTrust } from '../companion.ts'
+import { desiredTrust } from '../companion.ts'
 import { consoleInstaller } from '../console.ts'
 import { workerInstaller } from '../workers.ts'
 import type { Installer, Wanted } from './installer.ts'
@@ -33,11 +33,11 @@ export async function wantedBy(
 ): Promise<Wanted | null> {
   if (installer.wanted !== undefined) return installer.wanted(target, isSecure)
   const file = settingsOf(target)
-  const wishes = installer.companion.wished(file)
-  if (wishes === undefined) return null
+  const desired = installer.companion.wished(file)
+  if (desired === undefined) return null
   return {
     ...target.inventory,
-    wishes: { ...wishes, ...(await wishedTrust(file, isSecure)) },
+    wishes: { ...desired, ...(await desiredTrust(file, isSecure)) },
     secrets: new Map(),
   }
 }

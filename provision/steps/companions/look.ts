@@ -18,7 +18,7 @@ import {
   type CompanionsLook,
   type NodeChange,
 } from '../companion.ts'
-import { installation, remembered, wishesOn } from './host.ts'
+import { installation, remembered, desiredOn } from './host.ts'
 import type { Installer, Scene, Wanted } from './installer.ts'
 
 /**
@@ -58,7 +58,7 @@ export async function lookAtCompanion(
         passwordOf(secrets),
       )),
     )
-  const scene = { wanted, kept: wishesOn(installer, hosts), hosts, able, secrets, isSecure, image, ofUser }
+  const scene = { wanted, kept: desiredOn(installer, hosts), hosts, able, secrets, isSecure, image, ofUser }
   const [changes, { first = [], last = [], remarks = [], weakened = [] } = {}] = await Promise.all([
     wanted === null ? removal(companion, scene) : upkeep(installer, wanted, scene, all, nowMs),
     installer.besides?.(scene),
@@ -80,7 +80,7 @@ function giveWay({ name, unit, atStake, isDefault }: Companion, { host }: Node):
   )
 }
 
-/** If the companion is off, or the release lacks it, only its unit goes. Wishes, secrets and state stay for its return. */
+/** If the companion is off, or the release lacks it, only its unit goes. Desired, secrets and state stay for its return. */
 async function upkeep(
   installer: Installer,
   wanted: Wanted,

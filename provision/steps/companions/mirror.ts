@@ -7,7 +7,7 @@ import {
   MIRROR,
   mirrorKeys,
   type MirrorSettings,
-  type MirrorWishes,
+  type DesiredMirror,
 } from '../../cluster-file/companions/mirror.ts'
 import { clusterFolder } from '../../cluster-file/inventory.ts'
 import { settingsOf } from '../../hosts/fleet.ts'
@@ -16,11 +16,11 @@ import type { Grant } from '../../plan/connect-rights.ts'
 import type { Pending } from '../../plan/difference.ts'
 import { readSource, sourceFileOf, sourceSecretName } from '../../secrets/mirror-source.ts'
 import { keepInFolder, parseSecrets, secretsInFolder } from '../../secrets/service-secrets.ts'
-import { on, wishedTrust } from '../companion.ts'
+import { on, desiredTrust } from '../companion.ts'
 import { refuseMirrorRemoval } from '../kept-mirror.ts'
 import type { CompanionFile, Installer, Place, Wanted } from './installer.ts'
 
-interface WantedMirror extends Wanted<MirrorWishes> {
+interface WantedMirror extends Wanted<DesiredMirror> {
   /** What the file `from` gives on this machine. Undefined if the file is not here. */
   readonly inFile?: string | Error | undefined
   /** The cluster's folder on this machine. */
@@ -34,13 +34,13 @@ export const mirrorInstaller: Installer<WantedMirror> = {
   requiredWishes: ['from', 'port', 'memoryMiB'],
   async wanted(target, isSecure) {
     const file = settingsOf(target)
-    const wishes = MIRROR.wished(file)
-    if (wishes === undefined) return null
-    const [name, from] = [sourceSecretName(wishes.from), sourceFileOf(wishes.from, file.path)]
+    const desired = MIRROR.wished(file)
+    if (desired === undefined) return null
+    const [name, from] = [sourceSecretName(desired.from), sourceFileOf(desired.from, file.path)]
     const inFile = existsSync(from) ? await readSource(from).catch((error: Error) => error) : undefined
     return {
       ...target.inventory,
-      wishes: { ...wishes, ...(await wishedTrust(file, isSecure)) },
+      wishes: { ...desired, ...(await desiredTrust(file, isSecure)) },
       inFile,
       folder: clusterFolder(file),
       secrets:
@@ -55,8 +55,8 @@ export const mirrorInstaller: Installer<WantedMirror> = {
     ['describe', 'Cluster', CLUSTER_NAME],
     ...(acls ? [['alter', 'Cluster', CLUSTER_NAME] as const] : []),
   ],
-  files: (wishes, place) => settingsFile(wishes, place, place.inventory.id),
-  localFiles: (wishes, place) => settingsFile(wishes, place, 1),
+  files: (desired, place) => settingsFile(desired, place, place.inventory.id),
+  localFiles: (desired, place) => settingsFile(desired, place, 1),
   async localSecrets({ from }, servicesFile, kept) {
     const [name, file] = [sourceSecretName(from), sourceFileOf(from, servicesFile)]
     if (kept.has(name) && !existsSync(file)) return new Map()
@@ -114,11 +114,11 @@ function under(prefix: string, keys: Iterable<readonly [string, string]>): [stri
   return Array.from(keys, ([key, value]) => [`${prefix}.${key}`, value])
 }
 
-function settingsFile(wishes: MirrorWishes, { kafka, secrets }: Place, node: number): CompanionFile[] {
+function settingsFile(desired: DesiredMirror, { kafka, secrets }: Place, node: number): CompanionFile[] {
   const text = formatProperties([
     ['node', String(node)],
-    ['port', String(wishes.port)],
-    ...sharedKeys(wishes, secrets.get(sourceSecretName(wishes.from))?.text ?? ''),
+    ['port', String(desired.port)],
+    ...sharedKeys(desired, secrets.get(sourceSecretName(desired.from))?.text ?? ''),
     ...under('target', Object.entries(kafka)),
   ])
   return [

@@ -2,28 +2,28 @@
 import { formatProperties } from '../../../common/properties/properties-file.ts'
 import { OTHER_REGISTRIES_GROUP, SCHEMAS_TOPIC } from '../../../common/schemas-topic.ts'
 import { authorityPlace } from '../../certificates/cluster-authority.ts'
-import { SCHEMAS, type SchemasWishes } from '../../cluster-file/companions/schemas.ts'
+import { SCHEMAS, type DesiredRegistry } from '../../cluster-file/companions/schemas.ts'
 import { settingsOf } from '../../hosts/fleet.ts'
 import { hostAndPort } from '../../operator/host-and-port.ts'
 import type { Grant } from '../../plan/connect-rights.ts'
 import { plannedMode } from '../../plan/plan.ts'
 import { readOwnCertificate } from '../client-certificates.ts'
-import { wishedTrust } from '../companion.ts'
+import { desiredTrust } from '../companion.ts'
 import type { CompanionFile, HostPlace, Installer, Place, Wanted } from './installer.ts'
 
 const METHODS = { none: 'NONE', optional: 'OPTIONAL', required: 'BASIC' }
 
-export const schemasInstaller: Installer<Wanted<SchemasWishes>> = {
+export const schemasInstaller: Installer<Wanted<DesiredRegistry>> = {
   companion: SCHEMAS,
   requiredWishes: ['port', 'memoryMiB'],
   async wanted(target, isSecure) {
     const file = settingsOf(target)
-    const wishes = SCHEMAS.wished(file)
-    if (wishes === undefined) return null
+    const desired = SCHEMAS.wished(file)
+    if (desired === undefined) return null
     const own = typeof file.schemas === 'object' ? file.schemas.tls : undefined
     return {
       ...target.inventory,
-      wishes: { ...wishes, ...(await wishedTrust(file, isSecure)) },
+      wishes: { ...desired, ...(await desiredTrust(file, isSecure)) },
       certificate: own && (await readOwnCertificate(own, 'schemas.tls')),
       authority: authorityPlace(target),
       secrets: new Map(),
@@ -37,14 +37,14 @@ export const schemasInstaller: Installer<Wanted<SchemasWishes>> = {
     ]),
     ['describe', 'Group', OTHER_REGISTRIES_GROUP],
   ],
-  files(wishes, place) {
+  files(desired, place) {
     const at = (port: number): string => hostAndPort(place.address, port)
     const pem = { name: SCHEMAS.certificateFile!, isSecret: true } as const
-    const hasTls = usesTls(wishes, place)
+    const hasTls = usesTls(desired, place)
     return settingsFile(place, {
       // The first listener is for the other services of this node.
-      listeners: `http://127.0.0.1:${wishes.port},${hasTls ? 'https' : 'http'}://${at(wishes.port)}`,
-      ...(wishes.metricsPort && { 'metrics.listener': `http://${at(wishes.metricsPort)}` }),
+      listeners: `http://127.0.0.1:${desired.port},${hasTls ? 'https' : 'http'}://${at(desired.port)}`,
+      ...(desired.metricsPort && { 'metrics.listener': `http://${at(desired.metricsPort)}` }),
       ...(hasTls && { 'ssl.keystore.type': 'PEM', 'ssl.keystore.location': place.pathOf(pem) }),
       'authentication.method': METHODS[plannedMode(place.plan)],
       // The registry must not settle for fewer replicas while a node is down.
@@ -54,10 +54,10 @@ export const schemasInstaller: Installer<Wanted<SchemasWishes>> = {
     })
   },
   localFiles: ({ port }, place) => settingsFile(place, { listeners: `http://127.0.0.1:${port}` }),
-  certificate: (wishes, place) =>
-    usesTls(wishes, place)
+  certificate: (desired, place) =>
+    usesTls(desired, place)
       ? {
-          isOwn: wishes.tls === true,
+          isOwn: desired.tls === true,
           names: (place.plan.node.listeners ?? []).map(({ advertised }) =>
             advertised.replaceAll(/^\[|\]?:\d+$/g, '').toLowerCase(),
           ),
@@ -66,7 +66,7 @@ export const schemasInstaller: Installer<Wanted<SchemasWishes>> = {
       : undefined,
 }
 
-function usesTls({ tls }: SchemasWishes, { login }: HostPlace): boolean {
+function usesTls({ tls }: DesiredRegistry, { login }: HostPlace): boolean {
   return login !== undefined || tls === true
 }
 

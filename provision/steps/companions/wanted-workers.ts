@@ -28,13 +28,13 @@ import {
 } from '../../plan/connect-rights.ts'
 import { groupSettingsOf } from '../../plan/workers.ts'
 import { secretName, secretsInFolder } from '../../secrets/service-secrets.ts'
-import { jsonText, wishedTrust } from '../companion.ts'
+import { jsonText, desiredTrust } from '../companion.ts'
 import type { Connectors } from '../connectors.ts'
 import type { WantedWorkers } from '../workers.ts'
 import { registryKeys, SCHEMAS } from '../../cluster-file/companions/schemas.ts'
 
-/** The hosts keep the plugins among the wishes, which each run reads. */
-const MOST_WISHES_KIB = 256
+/** The hosts keep the plugins in the desired state, which each run reads. */
+const MOST_DESIRED_KIB = 256
 /** The HTTP sinks hide these keys like passwords, but most headers are no secret. */
 const ANY_HEADERS = /(?<!sensitive\.)headers(\.additional)?$/
 
@@ -63,11 +63,11 @@ export async function wantedWorkers(target: HostsTarget, isSecure: boolean): Pro
       // For sinks that are made by hand.
       ...(read.length > 0 ? toConsumeAs('connect-*') : []),
     ],
-    ...(await wishedTrust(file, isSecure)),
+    ...(await desiredTrust(file, isSecure)),
   }
-  if (Buffer.byteLength(jsonText(wishes)) > MOST_WISHES_KIB * 1024)
+  if (Buffer.byteLength(jsonText(wishes)) > MOST_DESIRED_KIB * 1024)
     throw new ProvisionError(
-      `connect: the plugins and the permissions take more than ${MOST_WISHES_KIB} KiB. Run large plugins in a worker of your own`,
+      `connect: the plugins and the permissions take more than ${MOST_DESIRED_KIB} KiB. Run large plugins in a worker of your own`,
     )
   const names = secretsIn(...Object.values(connectors)).map((name) => secretName('connectors', name))
   return {

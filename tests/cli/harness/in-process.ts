@@ -9,7 +9,7 @@ export interface Output {
   readonly code: number
 }
 
-export interface Surroundings {
+export interface ToolContext {
   readonly stdin?: string | Buffer | Readable | undefined
   readonly env?: Readonly<Record<string, string>>
   /** Stands for Ctrl+C. */
@@ -19,11 +19,8 @@ export interface Surroundings {
 }
 
 /** `line` is the tool's name and its arguments. */
-export async function runOurs(
-  line: string | readonly string[],
-  surroundings: Surroundings = {},
-): Promise<Output> {
-  const { stdin = '', env = {}, signal = new AbortController().signal, onStdout } = surroundings
+export async function runOurs(line: string | readonly string[], context: ToolContext = {}): Promise<Output> {
+  const { stdin = '', env = {}, signal = new AbortController().signal, onStdout } = context
   const [name = '', ...args] = typeof line === 'string' ? wordsOf(line) : line
   const [out, err]: [Buffer[], Buffer[]] = [[], []]
   const into = (chunks: Buffer[], onText?: (text: string) => void): Writable =>

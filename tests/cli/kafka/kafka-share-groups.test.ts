@@ -9,19 +9,19 @@ import {
 } from '../../../client/api.ts'
 import { numbers } from '../../client/producer/scene.ts'
 import { Scene } from '../../client/share/scene.ts'
-import { type Output, runOurs, type Surroundings } from '../harness/in-process.ts'
+import { type Output, runOurs, type ToolContext } from '../harness/in-process.ts'
 
 const scene = new Scene(1, {
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   'allow.everyone.if.no.acl.found': 'true',
 })
 
-function run(line: string, surroundings?: Surroundings): Promise<Output> {
-  return runOurs(`${line} --bootstrap-server ${scene.brokers.bootstrap[0]}`, surroundings)
+function run(line: string, context?: ToolContext): Promise<Output> {
+  return runOurs(`${line} --bootstrap-server ${scene.brokers.bootstrap[0]}`, context)
 }
 
-const redrive = (group: string, more = '--execute', surroundings?: Surroundings): Promise<Output> =>
-  run(`kafka-share-groups --redrive --group ${group} ${more}`, surroundings)
+const redrive = (group: string, more = '--execute', context?: ToolContext): Promise<Output> =>
+  run(`kafka-share-groups --redrive --group ${group} ${more}`, context)
 
 async function send(record: ProducerRecord): Promise<void> {
   const producer = new Producer(scene.cluster)

@@ -12,7 +12,7 @@ import { LINES } from '../../../console/messages/reader/lines.ts'
 import { readBack, valuesOf } from '../../client/producer/read-back.ts'
 import { type BrokerProcess, startBroker } from '../../support/start-broker.ts'
 import { waitUntil } from '../../support/wait-until.ts'
-import { type Output, runOurs, type Surroundings } from '../harness/in-process.ts'
+import { type Output, runOurs, type ToolContext } from '../harness/in-process.ts'
 
 let broker: BrokerProcess
 let cluster: Cluster
@@ -26,13 +26,13 @@ afterAll(async () => {
   await broker.stop()
 })
 
-function run(tool: string, options: string, surroundings?: Surroundings): Promise<Output> {
-  return runOurs(`kafka-${tool} --bootstrap-server ${broker.address} ${options}`, surroundings)
+function run(tool: string, options: string, context?: ToolContext): Promise<Output> {
+  return runOurs(`kafka-${tool} --bootstrap-server ${broker.address} ${options}`, context)
 }
 
 describe('kafka-console-producer', () => {
-  const produce = (options: string, surroundings: Surroundings): Promise<Output> =>
-    run('console-producer', `--request-timeout-ms 60000 ${options}`, surroundings)
+  const produce = (options: string, context: ToolContext): Promise<Output> =>
+    run('console-producer', `--request-timeout-ms 60000 ${options}`, context)
 
   test('finds the same lines wherever the chunks of its input end', () => {
     const input = Buffer.from('a\r\n\r\rbb\n\ntoo long\r\n\0c')

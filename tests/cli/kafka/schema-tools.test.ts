@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { avroOrder, FORMATS, LARGE_ID, NOTE, useGate } from '../../schemas/serdes/samples.ts'
 import { useRegistry } from '../../support/registry.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
-import { runOurs, type Surroundings } from '../harness/in-process.ts'
+import { runOurs, type ToolContext } from '../harness/in-process.ts'
 
 const newPath = tempFolder()
 const server = useRegistry({
@@ -13,8 +13,8 @@ const server = useRegistry({
 const gate = useGate(() => server.url)
 const LINE = `{"id":${LARGE_ID},"city":"Köln"}\n`
 
-function run(tool: string, words: string, surroundings?: Surroundings) {
-  return runOurs(`${tool} --bootstrap-server ${server.broker.address} ${words}`, surroundings)
+function run(tool: string, words: string, context?: ToolContext) {
+  return runOurs(`${tool} --bootstrap-server ${server.broker.address} ${words}`, context)
 }
 const produce = (words: string, stdin: string) => run('kafka-console-producer', words, { stdin })
 const consume = (words: string) => run('kafka-console-consumer', `--exit-at-end ${words}`)

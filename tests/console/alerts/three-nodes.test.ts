@@ -3,7 +3,7 @@ import { systemClock } from '../../../common/runtime/clock.ts'
 import { startNeighbours } from '../../../console/alerts/neighbours.ts'
 import { startAlerts } from '../../../console/alerts/start.ts'
 import type { Part } from '../../../console/parts.ts'
-import { startPicture } from '../../../console/picture/start.ts'
+import { startSnapshots } from '../../../console/snapshot/start.ts'
 import type { HostSources } from '../../../console/watch/host-sources.ts'
 import { startWatch } from '../../../console/watch/start.ts'
 import { startAlertReceiver } from '../../support/alert-receiver.ts'
@@ -50,14 +50,14 @@ async function startConsole(id: number, lost?: number): Promise<void> {
       secrets: { key: 'the key', channels: { url: receiver.url } },
     },
   )
-  const picture = startPicture(context)
+  const snapshot = startSnapshots(context)
   const neighbours = await startNeighbours(context)
-  const watch = startWatch(context, picture, neighbours, NO_HOST)
-  consoles.set(id, [watch, neighbours, picture])
+  const watch = startWatch(context, snapshot, neighbours, NO_HOST)
+  consoles.set(id, [watch, neighbours, snapshot])
   // Brokers and consoles share this process. On a busy machine their start is so slow that it looks like a failure.
   const isCalm = (): boolean =>
     watch.current.every(({ node }) => node === lost) && neighbours.answering().length === 2
-  await waitUntil(() => picture.current.isComplete && isCalm(), `console ${id} sees the cluster`)
+  await waitUntil(() => snapshot.current.isComplete && isCalm(), `console ${id} sees the cluster`)
   consoles.get(id)!.unshift(await startAlerts(context, watch, neighbours))
 }
 

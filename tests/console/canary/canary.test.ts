@@ -15,8 +15,8 @@ import { ListGroups } from '../../../common/protocol/apis/list-groups.ts'
 import { Canary } from '../../../console/canary/canary.ts'
 import { canaryMetrics } from '../../../console/canary/metrics.ts'
 import { VisitRecord } from '../../../console/canary/record.ts'
-import type { PictureSource } from '../../../console/parts.ts'
-import { startPicture } from '../../../console/picture/start.ts'
+import type { SnapshotSource } from '../../../console/parts.ts'
+import { startSnapshots } from '../../../console/snapshot/start.ts'
 import { canaryProblems, type CanaryReport, isHealthy } from '../../../diagnosis/canary-problems.ts'
 import { isEffectOf } from '../../../diagnosis/effects.ts'
 import { aclsOf } from '../../../provision/users/rights.ts'
@@ -58,7 +58,7 @@ const bucket = new MemoryBucket()
 const clock = new ManualClock()
 let admin: Cluster
 let wire: WireClient
-let picture: PictureSource
+let snapshot: SnapshotSource
 let canary: Canary
 
 async function restartCanary(ids: number[], { isOn = true, hasBucket = false } = {}): Promise<void> {
@@ -67,7 +67,7 @@ async function restartCanary(ids: number[], { isOn = true, hasBucket = false } =
   const nodes = ids.map((id) => ({ id, address: '127.0.0.1', brokers: [{ id, port: 0 }] }))
   canary = new Canary(
     partContext({ kafka, clock, settings: { nodes, canary: isOn } }),
-    picture,
+    snapshot,
     ids,
     () => hasBucket,
   )
@@ -76,7 +76,7 @@ async function restartCanary(ids: number[], { isOn = true, hasBucket = false } =
 async function roundsUntil(isDone: () => boolean | Promise<boolean>): Promise<void> {
   await waitUntil(
     async () => {
-      await picture.refresh()
+      await snapshot.refresh()
       clock.advance(20_000)
       await canary.round()
       return isDone()
@@ -99,13 +99,13 @@ beforeAll(async () => {
   admin = new Cluster(kafka)
   wire = new WireClient(kafka.bootstrap, PATIENCE_MS, { login: ADMIN })
   await createAcls(admin, aclsOf(USER, CONSOLE_GRANTS))
-  picture = startPicture(partContext({ kafka }))
+  snapshot = startSnapshots(partContext({ kafka }))
   await restartCanary([1, 2])
 }, PATIENCE_MS)
 
 afterAll(async () => {
   admin.close()
-  await Promise.all([canary.stop(), picture.stop(), wire.close()])
+  await Promise.all([canary.stop(), snapshot.stop(), wire.close()])
   await brokers.stop()
 }, PATIENCE_MS)
 
@@ -164,14 +164,14 @@ test(
       settings: { nodes, self: { id: 2, neighbourPort: 0, brokerMetricsUrls: [], plannedFile: '' } },
     })
     const alone = { answering: () => [], share: () => () => new Map(), stop: async () => {} }
-    const watch = new ClientWatch(context, picture, alone, () => false)
-    const watched = picture.current.nodes.map((node) => ({
+    const watch = new ClientWatch(context, snapshot, alone, () => false)
+    const watched = snapshot.current.nodes.map((node) => ({
       ...node,
       ssh: undefined,
       report: undefined,
       quietMs: 0,
     }))
-    const scene = { place: PLACE, picture: picture.current, nodes: watched, self: 1, nowMs: 0 }
+    const scene = { place: PLACE, picture: snapshot.current, nodes: watched, self: 1, nowMs: 0 }
     const canSee = (kind: 'canary-fails' | 'clients-refused'): boolean =>
       watch.canSee(findingsOf([{ kind, about: '1 from 2', text: '' }], PLACE)[0]!, scene)!
     expect([canSee('canary-fails'), canSee('clients-refused')]).toEqual([false, false])
@@ -244,7 +244,7 @@ test(
   async () => {
     await brokers.start(3)
     await waitUntil(
-      () => picture.refresh().then(() => picture.current.nodes.length === 3),
+      () => snapshot.refresh().then(() => snapshot.current.nodes.length === 3),
       'three nodes',
       PATIENCE_MS,
     )
@@ -295,10 +295,10 @@ test(
     const nodes = [{ id: 1, address: '127.0.0.1', brokers: [{ id: 1, port: cluster.broker(1).port }] }]
     const context = partContext({ kafka: { bootstrap: cluster.bootstrap }, settings: { nodes } })
     const user = stack.adopt(new Cluster(context.kafka), (one) => one.close())
-    await Promise.all([canary.stop(), picture.stop()])
+    await Promise.all([canary.stop(), snapshot.stop()])
     await user.requestAny(FindCoordinator, { coordinatorKeys: ['billing'] })
-    picture = startPicture(context)
-    canary = new Canary(context, picture, [1], () => false)
+    snapshot = startSnapshots(context)
+    canary = new Canary(context, snapshot, [1], () => false)
     await roundsUntil(() => passed('commit') === 1)
 
     await cluster.shutdown(1)

@@ -37,14 +37,14 @@ test('a node gives away all its replicas, and no node gets two of a partition', 
 test('a topic is spread evenly over the chosen nodes, and a second plan moves nothing', () => {
   fc.assert(
     fc.property(placed, someNodes(3, 4), fc.integer({ min: 1, max: 3 }), (partitions, nodes, replicas) => {
-      const wish = { of: 'topic', topic: 't', nodes, replicas } as const
+      const request = { of: 'topic', topic: 't', nodes, replicas } as const
       const after = [...partitions]
-      for (const { partition, to } of planOf(layoutOf(partitions), wish).moves) after[partition] = [...to]
+      for (const { partition, to } of planOf(layoutOf(partitions), request).moves) after[partition] = [...to]
       expect(after.map((ids) => new Set(ids.map(nodeOf)).size)).toEqual(partitions.map(() => replicas))
       const loads = nodes.map((id) => after.flat().filter((broker) => nodeOf(broker) === id).length)
       expect(loads.reduce((a, b) => a + b)).toBe(partitions.length * replicas)
       expect(Math.max(...loads) - Math.min(...loads)).toBeLessThan(2)
-      expect(planOf(layoutOf(after), wish).moves).toEqual([])
+      expect(planOf(layoutOf(after), request).moves).toEqual([])
     }),
   )
 })

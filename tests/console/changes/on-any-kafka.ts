@@ -100,8 +100,12 @@ export function changesOn(start: () => Promise<string[]>): void {
 
   describe('topics', () => {
     test("the preview of a new topic has the brokers' defaults, and creates nothing", async () => {
-      const wish = { name: '__proto__', replicas: 2, settings: [{ name: 'min.insync.replicas', value: '2' }] }
-      const { topic, differences, remarks } = await web.call(changes.previewCreate, wish)
+      const request = {
+        name: '__proto__',
+        replicas: 2,
+        settings: [{ name: 'min.insync.replicas', value: '2' }],
+      }
+      const { topic, differences, remarks } = await web.call(changes.previewCreate, request)
       expect(differences).toContainEqual({
         name: 'retention.ms',
         before: null,
@@ -308,8 +312,8 @@ export function changesOn(start: () => Promise<string[]>): void {
 
     test('a reset of one partition is refused after a commit, and while a member is active', async () => {
       await commit(5, 5)
-      const wish = { group, topic: 'read', partitions: [1], target: { to: 'latest' } } as const
-      const offsets = offsetsOf(await web.call(changes.previewReset, wish))
+      const request = { group, topic: 'read', partitions: [1], target: { to: 'latest' } } as const
+      const offsets = offsetsOf(await web.call(changes.previewReset, request))
       expect(offsets).toEqual([{ topic: 'read', partition: 1, from: 5, to: 10 }])
       await commit(5, 6)
       await expect(web.call(changes.resetOffsets, { group, offsets })).rejects.toMatchObject({
@@ -317,12 +321,12 @@ export function changesOn(start: () => Promise<string[]>): void {
       })
       await commit(5, 5)
       const member = await join(group, 'read')
-      expect(await web.call(changes.previewReset, wish)).toMatchObject({ members: 1 })
+      expect(await web.call(changes.previewReset, request)).toMatchObject({ members: 1 })
       await expect(web.call(changes.resetOffsets, { group, offsets })).rejects.toMatchObject({ code: 'busy' })
       await expect(web.call(changes.deleteGroup, { group })).rejects.toMatchObject({ code: 'busy' })
       await member.close({ commit: false })
       expect(await committed(group)).toEqual([5, 5])
-      await expect(web.call(changes.previewReset, { ...wish, partitions: [2] })).rejects.toThrow(
+      await expect(web.call(changes.previewReset, { ...request, partitions: [2] })).rejects.toThrow(
         /partitions are 0 to 1/,
       )
     })

@@ -5,7 +5,7 @@ import { Minutes } from '../../../console/history/minutes.ts'
 import { Recent } from '../../../console/history/recent.ts'
 import { keyOf, Sampler } from '../../../console/history/series.ts'
 import { HistoryStore, type Line } from '../../../console/history/store.ts'
-import { madeGroup, madePicture, madeTopic } from '../../support/made-pictures.ts'
+import { madeGroup, madeSnapshot, madeTopic } from '../../support/made-snapshots.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
@@ -142,7 +142,7 @@ test('of too many series, the largest topics and the groups that had the largest
   const topics = [madeTopic('small', { bytes: [1] }), madeTopic('large', { bytes: [9] })]
   const keysWith = (lag: number): string[] =>
     sampler
-      .samplesOf(madePicture(topics, [madeGroup('calm', ['large', 1]), madeGroup('wild', ['large', lag])]))
+      .samplesOf(madeSnapshot(topics, [madeGroup('calm', ['large', 1]), madeGroup('wild', ['large', lag])]))
       .slice(5)
       .map(([key]) => key)
   const wanted = [

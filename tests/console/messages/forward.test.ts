@@ -3,7 +3,7 @@ import { deleteRecords } from '../../../client/admin/records.ts'
 import { partitionOfKey } from '../../../client/producer/partitioner.ts'
 import {
   forwardRecords,
-  type ForwardWish,
+  type ForwardRequest,
   positionsText,
   previewForward,
   type ShownRecord,
@@ -11,7 +11,7 @@ import {
 import { HOSTILE, numbers, Scene, valuesOf } from './scene.ts'
 
 const scene = new Scene()
-const preview = (source: ForwardWish['source'], target: string, keepsPartitions = false) =>
+const preview = (source: ForwardRequest['source'], target: string, keepsPartitions = false) =>
   scene.messages.call(previewForward, { source, target, keepsPartitions })
 const valuesIn = async (topic: string) => valuesOf(await scene.messages.search({ topic, limit: 20_000 }))
 const counting = (count: number) => numbers(count).map((n) => ({ value: String(n) }))

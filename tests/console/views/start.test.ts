@@ -12,13 +12,13 @@ import {
 } from '../../../console/api/cluster.ts'
 import type { Sight, Visit } from '../../../console/http/handler.ts'
 import type { Served } from '../../../console/parts.ts'
-import type { Picture } from '../../../console/picture/picture.ts'
+import type { ClusterSnapshot } from '../../../console/snapshot/snapshot.ts'
 import { visibleFinding } from '../../../console/views/findings.ts'
 import { metricsOf } from '../../../console/views/metrics.ts'
 import { startViews } from '../../../console/views/start.ts'
 import type { Finding } from '../../../diagnosis/finding.ts'
 import { partContext } from '../../support/console-context.ts'
-import { Changeable, madeGroup, madePicture, madeTopic } from '../../support/made-pictures.ts'
+import { Changeable, madeGroup, madeSnapshot, madeTopic } from '../../support/made-snapshots.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 import { parsePrometheusText } from '../../support/prometheus-text.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
@@ -68,17 +68,17 @@ const FINDINGS = [
 ]
 
 let clock: ManualClock
-let picture: Changeable<Picture>
+let snapshot: Changeable<ClusterSnapshot>
 let views: Served
 let leave: AbortController
 
 beforeEach(() => {
   clock = new ManualClock()
   leave = new AbortController()
-  picture = new Changeable(madePicture(TOPICS, GROUPS))
+  snapshot = new Changeable(madeSnapshot(TOPICS, GROUPS))
   views = startViews(
     partContext({ clock, settings: { stateFolder: temp('state') } }),
-    picture,
+    snapshot,
     new Changeable(FINDINGS),
   )
 })
@@ -126,7 +126,7 @@ test('the stream has all rows first, then only changes, and the same work serves
   })
   expect((await other()).topics).toBe(first.topics)
 
-  picture.set(madePicture([madeTopic('orders', { end: 300 }, {}), TOPICS[1]!], GROUPS))
+  snapshot.set(madeSnapshot([madeTopic('orders', { end: 300 }, {}), TOPICS[1]!], GROUPS))
   const second = await next()
   expect(second).toMatchObject({
     isFirst: false,
@@ -140,7 +140,7 @@ test('the stream has all rows first, then only changes, and the same work serves
   clock.advance(5000)
   expect(await quiet).toEqual({ isFirst: false, nowMs: clock.now() })
   leave.abort()
-  expect([await next(), await other(), picture.listeners.size]).toEqual([undefined, undefined, 0])
+  expect([await next(), await other(), snapshot.listeners.size]).toEqual([undefined, undefined, 0])
 })
 
 test('a visitor who loses a right loses its rows', async () => {
@@ -148,7 +148,7 @@ test('a visitor who loses a right loses its rows', async () => {
   const next = open(() => sight)
   await next()
   sight = NARROW
-  picture.set({ ...picture.current })
+  snapshot.set({ ...snapshot.current })
   expect(await next()).toMatchObject({
     topics: { removed: ['secret-plans'] },
     groups: { removed: ['secret-spy'] },
@@ -194,7 +194,7 @@ test('a hidden name stays hidden if a finding quotes it', () => {
 })
 
 test('before the first reading, nothing is called missing', async () => {
-  picture.set({ ...madePicture([]), isComplete: false })
+  snapshot.set({ ...madeSnapshot([]), isComplete: false })
   await expect(ask(getTopic, { name: 'constructor' })).rejects.toMatchObject({ code: 'busy' })
 })
 
@@ -211,7 +211,7 @@ test('charts count only what the visitor may see, and have a gap while no broker
     { of: 'group', id: 'secret-spy', what: 'lag' },
   ]
   clock.advance(5100)
-  picture.set({ ...picture.current, unreachable: 'Nothing listens.' })
+  snapshot.set({ ...snapshot.current, unreachable: 'Nothing listens.' })
   clock.advance(5000)
   const valuesFor = async (sight: Sight) => (await ask(getHistory, { series, spanMs: 10_000 }, sight)).values
   expect(await valuesFor(WHOLE)).toEqual(
@@ -223,8 +223,8 @@ test('charts count only what the visitor may see, and have a gap while no broker
 })
 
 test("metrics have kafka_exporter's names, and any group's id is a valid label", () => {
-  picture.set(
-    madePicture(TOPICS, [madeGroup('a"\\\n', ['orders', 1, 2]), { ...GROUPS[0]!, error: 'no coordinator' }]),
+  snapshot.set(
+    madeSnapshot(TOPICS, [madeGroup('a"\\\n', ['orders', 1, 2]), { ...GROUPS[0]!, error: 'no coordinator' }]),
   )
   const samples = [...parsePrometheusText(views.metrics!()).values()].flatMap((family) => [...family.samples])
   const group = String.raw`consumergroup="a\"\\\n"`
@@ -244,7 +244,7 @@ test("metrics have kafka_exporter's names, and any group's id is a valid label",
 
 test('of too many series, the largest lags stay', () => {
   const groups = Array.from({ length: 6000 }, (_, index) => madeGroup(`g${index}`, ['orders', index]))
-  const families = parsePrometheusText(metricsOf(madePicture(TOPICS, groups)))
+  const families = parsePrometheusText(metricsOf(madeSnapshot(TOPICS, groups)))
   const count = [...families.values()].reduce((sum, { samples }) => sum + samples.size, 0)
   const lags = [...families.get('kafka_consumergroup_lag')!.samples.values()]
   expect(count).toBeLessThanOrEqual(10_000)

@@ -19,7 +19,7 @@ import { type KnownLogin, KnownLogins } from '../../../console/visitors/known-lo
 import { silentLogger } from '../../../common/runtime/logger.ts'
 import { InProcessCluster } from '../../support/in-process-cluster.ts'
 import { ADMIN, saslSettings } from '../../support/logins.ts'
-import { Changeable } from '../../support/made-pictures.ts'
+import { Changeable } from '../../support/made-snapshots.ts'
 import { acl } from '../../support/security-tree.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import {

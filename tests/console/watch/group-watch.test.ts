@@ -1,5 +1,5 @@
 /** The cases that tests/console/week/ does not play. */
-import type { OffsetPicture, QueuePicture } from '../../../console/picture/picture.ts'
+import type { OffsetSnapshot, QueueSnapshot } from '../../../console/snapshot/snapshot.ts'
 import { isEffectOf } from '../../../diagnosis/effects.ts'
 import { withEvidence } from '../../../diagnosis/evidence.ts'
 import { finding } from '../../support/alerting-consoles.ts'
@@ -7,7 +7,7 @@ import { group, partition, settled, type Scene } from './scene.ts'
 
 const [MINUTE_MS, HOUR_MS] = [60_000, 3_600_000]
 
-function foundWith(scene: Scene, offset: Partial<OffsetPicture>): string[] {
+function foundWith(scene: Scene, offset: Partial<OffsetSnapshot>): string[] {
   scene.setGroups(group('billing', offset))
   return scene.found
 }
@@ -46,7 +46,7 @@ test('a group that deletes the records which it has committed misses none', asyn
 })
 
 describe('a stopped group with 94 unread records', () => {
-  async function stopped(offset: Partial<OffsetPicture> = {}): Promise<Scene> {
+  async function stopped(offset: Partial<OffsetSnapshot> = {}): Promise<Scene> {
     const scene = await settled('other')
     scene.setPartitions(partition({ start: offset.startBefore ?? 0, end: 104 }), { id: 'old' })
     scene.setGroups(group('billing', { committed: 10, lag: 94, member: null, ...offset }, { members: [] }))
@@ -79,7 +79,7 @@ describe('a stopped group with 94 unread records', () => {
 })
 
 describe('a group with the topics orders and retry', () => {
-  type Offset = Partial<OffsetPicture>
+  type Offset = Partial<OffsetSnapshot>
 
   /** The function lets 10 s pass. Without an offset, the group keeps up in that topic. With null, it has no offset there. */
   async function shop(except: string[] = [], isMirrored = false) {
@@ -330,7 +330,7 @@ describe('a share group whose start offset stays', () => {
     discarded: 0,
     expired: 0,
   }
-  type Look = { lag?: number; end?: number; committed?: number } & Partial<QueuePicture>
+  type Look = { lag?: number; end?: number; committed?: number } & Partial<QueueSnapshot>
 
   function setQueue(scene: Scene, { lag = 50, end = 1_000, committed = 10, ...queue }: Look): void {
     scene.setPartitions(partition({ end }))

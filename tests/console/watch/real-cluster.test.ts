@@ -1,8 +1,8 @@
-/** The watch with the real picture, on real brokers. */
+/** The watch with the real snapshot, on real brokers. */
 import { systemClock } from '../../../common/runtime/clock.ts'
 import type { ClusterOptions } from '../../../client/cluster.ts'
 import type { Context, Neighbours, Watch } from '../../../console/parts.ts'
-import { startPicture } from '../../../console/picture/start.ts'
+import { startSnapshots } from '../../../console/snapshot/start.ts'
 import { DEFAULTS } from '../../../console/settings-file.ts'
 import type { ConsoleSettings } from '../../../console/settings.ts'
 import { thisHost } from '../../../console/watch/host-sources.ts'
@@ -35,15 +35,15 @@ function watching(kafka: ClusterOptions, given: Partial<ConsoleSettings>): Watch
     share: () => () => new Map(),
     stop: async () => {},
   }
-  const picture = startPicture(context)
+  const snapshot = startSnapshots(context)
   const absent = (): Promise<never> => Promise.reject(new Error('not a host'))
-  const watch = startWatch(context, picture, neighbours, {
+  const watch = startWatch(context, snapshot, neighbours, {
     ...thisHost,
     units: absent,
     lastStall: absent,
   })
   const stop = watch.stop.bind(watch)
-  return Object.assign(watch, { stop: () => stop().then(() => picture.stop()) })
+  return Object.assign(watch, { stop: () => stop().then(() => snapshot.stop()) })
 }
 
 /** Waits until just these findings get an alert of their own. The test's own disk may be nearly full. */

@@ -55,17 +55,17 @@ async function started(stack: AsyncDisposableStack) {
     async skip(ms: number) {
       for (const stepMs of [0, ms]) {
         skippedMs += stepMs
-        const { picture } = scene.page.running
+        const { picture: snapshot } = scene.page.running
         const nowMs = clock.now()
         await waitUntil(
           () =>
-            picture
+            snapshot
               .refresh()
               .then(
                 () =>
-                  picture.current.isComplete &&
-                  picture.current.hasAllGroups === true &&
-                  picture.current.offsetsMs! > nowMs,
+                  snapshot.current.isComplete &&
+                  snapshot.current.hasAllGroups === true &&
+                  snapshot.current.offsetsMs! > nowMs,
               ),
           'a new picture',
         )
@@ -155,9 +155,9 @@ test('an open transaction is named, and its aborted records wait for nobody', as
   await scene.expectReported()
 
   await producer.transaction(() => producer.sendAll(records(5)))
-  const { picture } = scene.page.running
+  const { picture: snapshot } = scene.page.running
   await waitUntil(
-    () => picture.refresh().then(() => picture.current.groups.get('billing')!.lag === 32),
+    () => snapshot.refresh().then(() => snapshot.current.groups.get('billing')!.lag === 32),
     'the marker',
   )
   await scene.skip(10 * MINUTE_MS)

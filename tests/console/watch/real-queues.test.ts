@@ -71,9 +71,9 @@ afterAll(async () => {
 async function skip(ms: number): Promise<void> {
   for (const stepMs of [0, ms]) {
     skippedMs += stepMs
-    const [{ picture }, nowMs] = [page.running, clock.now()]
-    const isNew = (): boolean => picture.current.hasAllGroups === true && picture.current.offsetsMs! > nowMs
-    await waitUntil(() => picture.refresh().then(isNew), 'a new picture')
+    const [{ picture: snapshot }, nowMs] = [page.running, clock.now()]
+    const isNew = (): boolean => snapshot.current.hasAllGroups === true && snapshot.current.offsetsMs! > nowMs
+    await waitUntil(() => snapshot.refresh().then(isNew), 'a new picture')
   }
 }
 

@@ -1,13 +1,13 @@
-/** A watch of three nodes whose picture, neighbours, host and clock the test controls. On hosts it runs on node 1. */
+/** A watch of three nodes whose snapshot, neighbours, host and clock the test controls. On hosts it runs on node 1. */
 import type { RuleSettings } from '../../../console/alerts/settings.ts'
 import type {
-  GroupPicture,
-  NodePicture,
-  OffsetPicture,
-  PartitionPicture,
-  Picture,
-  TopicPicture,
-} from '../../../console/picture/picture.ts'
+  GroupSnapshot,
+  NodeSnapshot,
+  OffsetSnapshot,
+  PartitionSnapshot,
+  ClusterSnapshot,
+  TopicSnapshot,
+} from '../../../console/snapshot/snapshot.ts'
 import { DEFAULTS } from '../../../console/settings-file.ts'
 import type { ConsoleSettings } from '../../../console/settings.ts'
 import { NO_MEMORY } from '../../../console/watch/memory.ts'
@@ -32,7 +32,7 @@ export const SERVING = {
 }
 const IDS = [1, 2, 3]
 
-export function partition(fields: Partial<PartitionPicture> = {}): PartitionPicture {
+export function partition(fields: Partial<PartitionSnapshot> = {}): PartitionSnapshot {
   const offsets = { start: 0, end: 0, recordsRate: 0, bytes: [0, 0, 0], error: null }
   return {
     leader: 2,
@@ -47,9 +47,9 @@ export function partition(fields: Partial<PartitionPicture> = {}): PartitionPict
 
 export function group(
   id: string,
-  offset: Partial<OffsetPicture> = {},
-  fields: Partial<GroupPicture> = {},
-): GroupPicture {
+  offset: Partial<OffsetSnapshot> = {},
+  fields: Partial<GroupSnapshot> = {},
+): GroupSnapshot {
   const members = fields.members ?? [{ id: 'm', instanceId: null, clientId: 'billing-7', host: '/10.0.2.7' }]
   const usual = {
     topic: 'orders',
@@ -109,7 +109,7 @@ export class Scene {
     metrics: 'kafka_runtime_uptime_seconds 86400\n',
     uptimeMs: 86_400_000,
   }
-  picture: Picture = {
+  picture: ClusterSnapshot = {
     revision: 1,
     clusterId: 'c',
     seenMs: this.clock.now(),
@@ -130,7 +130,7 @@ export class Scene {
     limits: [],
   }
   readonly #heard = new Map<number, { value: unknown; heardMs: number }>()
-  #listener: ((picture: Picture) => void) | undefined
+  #listener: ((snapshot: ClusterSnapshot) => void) | undefined
 
   /** `prepare` sets what the watch finds at its start. */
   constructor(
@@ -164,7 +164,7 @@ export class Scene {
       ...(place === 'hosts' && { self }),
     }
     const { clock, host } = this
-    const current = (): Picture => this.picture
+    const current = (): ClusterSnapshot => this.picture
     const known = <T>(value: T | undefined): Promise<T> =>
       value === undefined ? Promise.reject(new Error('no answer')) : Promise.resolve(value)
     this.watch = startWatch(
@@ -252,12 +252,12 @@ export class Scene {
     this.clock.advance(1_000)
   }
 
-  set(fields: Partial<Picture>): void {
+  set(fields: Partial<ClusterSnapshot>): void {
     this.picture = { ...this.picture, ...fields }
     this.#listener?.(this.picture)
   }
 
-  setNode(id: number, fields: Partial<NodePicture>): void {
+  setNode(id: number, fields: Partial<NodeSnapshot>): void {
     this.set({ nodes: this.picture.nodes.map((node) => (node.id === id ? { ...node, ...fields } : node)) })
   }
 
@@ -271,7 +271,7 @@ export class Scene {
     })
   }
 
-  setPartitions(first: PartitionPicture, fields: Partial<TopicPicture> = {}): void {
+  setPartitions(first: PartitionSnapshot, fields: Partial<TopicSnapshot> = {}): void {
     const topic = {
       name: 'orders',
       isInternal: false,
@@ -283,7 +283,7 @@ export class Scene {
     this.set({ topics: new Map([['orders', topic]]) })
   }
 
-  setGroups(...groups: GroupPicture[]): void {
+  setGroups(...groups: GroupSnapshot[]): void {
     this.set({ groups: new Map(groups.map((one) => [one.id, one])) })
   }
 

@@ -415,7 +415,7 @@ describe('what only a host knows', () => {
 })
 
 describe('groups', () => {
-  test('a group stands still after a minute, also if the picture does not change', async () => {
+  test('a group stands still after a minute, also if the snapshot does not change', async () => {
     const scene = await settled()
     scene.setGroups(group('billing', { stillSinceMs: scene.clock.now() }))
     await scene.pass(59)

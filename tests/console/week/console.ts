@@ -1,14 +1,14 @@
-/** The real picture of groups, the real watch and the real alerter, on a clock whose timers never fire. The week calls them instead. */
+/** The real snapshot of groups, the real watch and the real alerter, on a clock whose timers never fire. The week calls them instead. */
 import type { Clock } from '../../../common/runtime/clock.ts'
 import { Alerter } from '../../../console/alerts/alerter.ts'
 import type { Message } from '../../../console/alerts/channels/channel.ts'
 import { KINDS } from '../../../console/alerts/channels/kinds.ts'
 import type { Ledger } from '../../../console/alerts/ledger.ts'
-import { Group } from '../../../console/picture/group.ts'
-import { lookBack, readGaps, readOffsets, type Gap } from '../../../console/picture/offsets.ts'
-import { Partition } from '../../../console/picture/partition.ts'
-import type { Picture } from '../../../console/picture/picture.ts'
-import type { Topics } from '../../../console/picture/topics.ts'
+import { Group } from '../../../console/snapshot/group.ts'
+import { lookBack, readGaps, readOffsets, type Gap } from '../../../console/snapshot/offsets.ts'
+import { Partition } from '../../../console/snapshot/partition.ts'
+import type { ClusterSnapshot } from '../../../console/snapshot/snapshot.ts'
+import type { Topics } from '../../../console/snapshot/topics.ts'
 import type { Memory } from '../../../console/watch/memory.ts'
 import { startWatch } from '../../../console/watch/start.ts'
 import { alertContext } from '../../support/alerting-consoles.ts'
@@ -25,7 +25,7 @@ export interface World {
 
 const ALERTER_STEP_MS = 500
 const ALONE = { answering: () => [], share: () => () => new Map(), stop: async () => {} }
-const FIRST: Picture = {
+const FIRST: ClusterSnapshot = {
   revision: 0,
   clusterId: 'c',
   seenMs: 0,
@@ -56,7 +56,7 @@ export class SimulatedConsole {
   readonly #partitions: Map<string, Partition[]>
   readonly #groups: Group[]
   #asked = { tooShort: new Set<Partition>(), gaps: [] as Gap[] }
-  #listener = (_picture: Picture): void => {}
+  #listener = (_snapshot: ClusterSnapshot): void => {}
 
   constructor(world: World) {
     this.#world = world
@@ -95,7 +95,7 @@ export class SimulatedConsole {
     })
   }
 
-  subscribe(listener: (picture: Picture) => void): () => void {
+  subscribe(listener: (snapshot: ClusterSnapshot) => void): () => void {
     this.#listener = listener
     return () => {}
   }
@@ -105,7 +105,7 @@ export class SimulatedConsole {
       if (current() !== undefined) this.#world.disk.set(name, JSON.stringify(current()))
   }
 
-  /** Its timers fire before it has a new picture. */
+  /** Its timers fire before it has a new snapshot. */
   thaw(): void {
     this.#listener(this.current)
     this.#alerter.step()
@@ -129,7 +129,7 @@ export class SimulatedConsole {
     }
   }
 
-  async #read(): Promise<Picture> {
+  async #read(): Promise<ClusterSnapshot> {
     const { apps, nowMs } = this.#world
     const topics = { partitionsOf: (name: string) => this.#partitions.get(name) } as unknown as Topics
     const leader = leaderOf(apps)

@@ -1,6 +1,6 @@
 /** What follows from the descriptions of the companions, without a host. */
 import { parseClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
-import { COMPANIONS, wishedIn } from '../../../provision/cluster-file/companions/list.ts'
+import { COMPANIONS, desiredIn } from '../../../provision/cluster-file/companions/list.ts'
 import {
   SYSTEM_MEMORY_MIB,
   memoryText,
@@ -18,7 +18,7 @@ const fileWith = (keys: object) =>
 const everything = fileWith(Object.assign({}, ...COMPANIONS.map(({ keys }) => keys)) as object)
 
 test('the defaults fit 8 GiB with every service on', () => {
-  expect(wishedIn(everything)).toHaveLength(COMPANIONS.length)
+  expect(desiredIn(everything)).toHaveLength(COMPANIONS.length)
   expect(nodeMemory(everything).memoryMiB + SYSTEM_MEMORY_MIB).toBeLessThan(EIGHT_GIB)
 })
 

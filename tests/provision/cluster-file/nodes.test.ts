@@ -189,8 +189,8 @@ test('edits and removals give the right content in random layouts, and keep all 
     const id = 1 + Math.floor(random() * 3)
     const fields = { address: '10.0.2.9', hostKeys: ['ssh-ed25519 CCCC'] }
     const after = set(text, id, fields)
-    const wish = nodes.map((node) => (node['id'] === id ? { ...node, ...fields } : node))
-    expect({ seed, text: read(after) }).toEqual({ seed, text: { name: 'demo', nodes: wish, accept: [] } })
+    const request = nodes.map((node) => (node['id'] === id ? { ...node, ...fields } : node))
+    expect({ seed, text: read(after) }).toEqual({ seed, text: { name: 'demo', nodes: request, accept: [] } })
     const rest = nodes.filter((node) => node['id'] !== id)
     expect({ seed, text: read(remove(text, id)) }).toEqual({
       seed,

@@ -1,7 +1,7 @@
 /** From `oauth`, `teams` and `proxy` in cluster.yaml to the settings of brokers and consoles, and to ACLs. */
 import { parseIssuers } from '../../../broker/security/sasl/issuers.ts'
 import { parseClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
-import { weakenedBy, wishesOf } from '../../../provision/plan/console.ts'
+import { weakenedBy, desiredConsole } from '../../../provision/plan/console.ts'
 import { securityProperties } from '../../../provision/plan/security.ts'
 import { differencesFrom, remarksOn } from '../../../provision/users/differences.ts'
 import { wantedTeamAcls } from '../../../provision/users/rights.ts'
@@ -52,10 +52,10 @@ test('brokers and consoles get the same issuer, and the proxy', () => {
     { ...naming, audiences: ['kafka-ui'] },
   ])
   expect(settings.get('sasl.oauthbearer.proxy.except')).toBe('.corp.example,10.0.0.9')
-  const wishes = wishesOf(FILE)
+  const desired = desiredConsole(FILE)
   const teams = [{ name: 'sso:Data Platform', role: 'administrator' }]
-  expect(wishes).toMatchObject({ signOn: { ...naming, clientId: 'kafka-ui', teams }, proxy: FILE.proxy! })
-  expect(weakenedBy(undefined, wishes)).toEqual([
+  expect(desired).toMatchObject({ signOn: { ...naming, clientId: 'kafka-ui', teams }, proxy: FILE.proxy! })
+  expect(weakenedBy(undefined, desired)).toEqual([
     expect.stringContaining('sso:Data Platform become administrators'),
   ])
 })

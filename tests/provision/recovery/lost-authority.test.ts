@@ -119,7 +119,7 @@ test('a member that is only down stops a new authority before it is saved', asyn
   expect(existsSync(authorityPlace(laptop.target).folder)).toBe(false)
 })
 
-test('a new authority also cures a member that is down for want of its certificate', async () => {
+test('a new authority also fixes a member that is down for want of its certificate', async () => {
   const laptop = await start()
   const entry = laptop.trial.machine(1).entries.get(MEMBER)!
   laptop.trial.machine(1).entries.set(MEMBER, { ...entry, text: 'garbage' })

@@ -36,7 +36,7 @@ describe('on a scripted host', () => {
   function nodeWith(
     device: string,
     encryption: string,
-    { tried = 'fits', ...wish }: { tried?: string; encrypt?: boolean } = {},
+    { tried = 'fits', ...request }: { tried?: string; encrypt?: boolean } = {},
   ): Node & { host: ScriptedHost } {
     const host = new ScriptedHost([
       [/if ! real=/, device],
@@ -46,7 +46,7 @@ describe('on a scripted host', () => {
     const ssh = { sshHost: '10.0.1.11', sshPort: 22, sshUser: 'ubuntu', hostKeys: [] }
     return {
       host,
-      inventory: { id: 1, name: 'b-1', address: '10.0.1.11', ...ssh, dataDevice: '/dev/sdb', ...wish },
+      inventory: { id: 1, name: 'b-1', address: '10.0.1.11', ...ssh, dataDevice: '/dev/sdb', ...request },
     }
   }
 

@@ -13,7 +13,7 @@ import {
 import type { KeyValue } from '../../../broker/metadata/snapshot.ts'
 import type { Applied } from '../../../provision/apply/apply.ts'
 import { awaitSafe } from '../../../provision/apply/roll.ts'
-import { changeMasterKey, KeptKey, type KeyWish } from '../../../provision/certificates/master-keys.ts'
+import { changeMasterKey, KeptKey, type KeyRequest } from '../../../provision/certificates/master-keys.ts'
 import { clusterFolder } from '../../../provision/cluster-file/inventory.ts'
 import type { Command } from '../../../provision/commands/shell.ts'
 import { LEFT_KEYS_FOLDER, readDataKeys } from '../../../provision/commands/topic-keys.ts'
@@ -113,11 +113,11 @@ class Control {
   }
 
   /** The quorum has one data key, wrapped with `masterVersion`. */
-  change(wish: KeyWish, masterVersion = '', afterEach = (): void => {}): Promise<KeptKey> {
+  change(request: KeyRequest, masterVersion = '', afterEach = (): void => {}): Promise<KeptKey> {
     const [key, value] = dataKey(masterVersion)
     const entry = { key, value, createRevision: 1, modRevision: 1 }
     const holders = hostsAsHolders(this.trial.hosts(), afterEach)
-    return changeMasterKey(this.key, wish, { ...holders, tree: () => Promise.resolve([entry]) })
+    return changeMasterKey(this.key, request, { ...holders, tree: () => Promise.resolve([entry]) })
   }
 }
 

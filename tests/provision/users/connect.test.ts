@@ -1,6 +1,6 @@
 import type { UserSettings } from '../../../provision/cluster-file/security.ts'
 import { securityProperties } from '../../../provision/plan/security.ts'
-import { connect, connectAs, type Wishes } from '../../../provision/users/connect.ts'
+import { connect, connectAs, type ClientOptions } from '../../../provision/users/connect.ts'
 import { CLIENT_NAMES, WITHOUT_AUDIENCE } from '../../../provision/users/snippets.ts'
 import type { UserCluster } from '../../../provision/users/user-cluster.ts'
 
@@ -19,8 +19,8 @@ const CLUSTER = {
   trust: () => Promise.resolve(undefined),
 } as unknown as UserCluster
 
-async function snippet(user: UserSettings, wishes: Wishes, name = 'shop'): Promise<string> {
-  return (await connect(CLUSTER, { name, user }, wishes)).snippet
+async function snippet(user: UserSettings, options: ClientOptions, name = 'shop'): Promise<string> {
+  return (await connect(CLUSTER, { name, user }, options)).snippet
 }
 
 describe.each(CLIENT_NAMES)('the example for %s', (client) => {

@@ -4,11 +4,11 @@ import { type Background } from '../consumer/background.js';
 import type { Lock, RecordLock } from './locks.js';
 import { ShareMember } from './member.js';
 import type { Acknowledged } from './options.js';
-import { type FetchWish } from './session.js';
+import { type FetchOptions } from './session.js';
 export type AcknowledgeType = Exclude<keyof typeof ACKNOWLEDGE, 'gap'>;
 /** What the application can take now. */
 export interface Demand {
-    readonly acquireMode: FetchWish['acquireMode'];
+    readonly acquireMode: FetchOptions['acquireMode'];
     /** `waiting` records are acquired already. */
     records(waiting: number): number;
 }

@@ -9,7 +9,7 @@ export interface SessionEvents extends LockEvents {
         readonly leaderEpoch: number;
     }): void;
 }
-export interface FetchWish {
+export interface FetchOptions {
     readonly maxRecords: number;
     readonly maxWaitMs: number;
     readonly acquireMode: keyof typeof ACQUIRE_MODES;
@@ -37,7 +37,7 @@ export declare class ShareSession {
     /** A fetch would add each partition that it names to the session, and cannot renew. */
     canCarry({ isRenewal, byPartition }: Sending): boolean;
     /** Like `acknowledge` and `close`, it never rejects. */
-    fetch(sending: Sending, { maxRecords, maxWaitMs, acquireMode }: FetchWish): Promise<void>;
+    fetch(sending: Sending, { maxRecords, maxWaitMs, acquireMode }: FetchOptions): Promise<void>;
     acknowledge(sending: Sending, shareSessionEpoch?: number): Promise<void>;
     /** The broker releases the records that the member still has. */
     close(): Promise<void>;

@@ -1,6 +1,6 @@
 import { type Packed } from '../packed.js';
 import { type ReadableRows, type Row } from '../topology/plan.js';
-import type { Surroundings } from './surroundings.js';
+import type { StreamsContext } from './context.js';
 import type { Worker } from './worker.js';
 /** The store is restoring, or another process has it. A later try may succeed. */
 export declare class StoreUnavailableError extends Error {
@@ -14,7 +14,7 @@ export interface Question {
 }
 export declare class Queries {
     #private;
-    constructor(around: Surroundings, worker: Worker);
+    constructor(around: StreamsContext, worker: Worker);
     /** The parts of the store in this process that may have the key. Throws at the end if another part may have it. */
     localParts(store: string, key?: Packed): Generator<ReadableRows>;
     localRows({ store, key, fromMs, toMs }: Question, task: string): Row[];

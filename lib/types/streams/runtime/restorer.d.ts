@@ -2,7 +2,7 @@
 import { type TopicPartition } from '../../client/api.js';
 import type { RowStore } from '../state/row-store.js';
 import type { SourceNode } from '../topology/plan.js';
-import type { Alarm, Surroundings } from './surroundings.js';
+import type { Alarm, StreamsContext } from './context.js';
 /** One partition of a changelog, and its store. */
 export declare class Feed implements TopicPartition {
     readonly store: RowStore;
@@ -30,7 +30,7 @@ export declare class Feed implements TopicPartition {
 }
 export declare class Restorer {
     #private;
-    constructor(around: Surroundings, alarm: Alarm);
+    constructor(around: StreamsContext, alarm: Alarm);
     follow(feeds: readonly Feed[]): void;
     unfollow(feeds: readonly Feed[]): void;
     /**

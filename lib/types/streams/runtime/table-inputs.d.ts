@@ -2,11 +2,11 @@ import { type PartitionOffset } from '../../client/api.js';
 import { StreamsError } from '../errors.js';
 import type { Task } from '../tasks/task.js';
 import { CapturedInput } from './captured-input.js';
-import type { Surroundings } from './surroundings.js';
+import type { StreamsContext } from './context.js';
 import { TableBacklog } from './table-backlog.js';
 export declare class TableInputs {
     #private;
-    constructor(around: Surroundings);
+    constructor(around: StreamsContext);
     /** Checks the offsets at which a task starts, and returns its captured inputs. */
     open(all: readonly PartitionOffset[]): Promise<CapturedInput[]>;
     /** By topic. */

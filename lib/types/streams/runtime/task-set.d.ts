@@ -9,7 +9,7 @@ import { TaskState } from '../state/task-state.js';
 import type { InputRecord } from '../tasks/host.js';
 import type { Copy } from './assignment.js';
 import { type Delay, RunningTask } from './running-task.js';
-import type { Alarm, Surroundings } from './surroundings.js';
+import type { Alarm, StreamsContext } from './context.js';
 import { TableInputs } from './table-inputs.js';
 import type { Writer } from './writer.js';
 export interface TaskStatus {
@@ -25,7 +25,7 @@ export declare class TaskSet {
     #private;
     running: RunningTask[];
     readonly tableInputs: TableInputs;
-    constructor(around: Surroundings, consumer: Consumer, writer: Writer, alarm: Alarm);
+    constructor(around: StreamsContext, consumer: Consumer, writer: Writer, alarm: Alarm);
     /** The global tables, once they have reached the end that their topics had at the start. No task runs without them. */
     get globals(): TaskState | undefined;
     get isRestoring(): boolean;

@@ -3,7 +3,7 @@
  * two marks with each offset, in one transaction with its results. So a dead process keeps its promise, and holds time back.
  */
 import { type TopicPartition } from '../../client/api.js';
-import type { Surroundings } from './surroundings.js';
+import type { StreamsContext } from './context.js';
 /** No record that the task has yet to take from this input has an earlier turn. */
 export declare const LOW = "@low";
 /** The turn of the first result that waits in the task for the watermark. */
@@ -57,7 +57,7 @@ export declare class Watermarks {
     #private;
     /** Undefined before the first survey. */
     current: Snapshot | undefined;
-    constructor(around: Surroundings, wake: () => void);
+    constructor(around: StreamsContext, wake: () => void);
     /** Begins a survey if one is due. After a failure the former snapshot stays, which only makes records wait. */
     refresh(isAwaited: () => boolean): void;
 }

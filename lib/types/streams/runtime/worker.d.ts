@@ -1,5 +1,5 @@
 import { type Peer } from './assignor.js';
-import type { Surroundings } from './surroundings.js';
+import type { StreamsContext } from './context.js';
 import type { TaskSet } from './task-set.js';
 export declare class Worker {
     #private;
@@ -7,7 +7,7 @@ export declare class Worker {
     peers: readonly Peer[];
     processed: number;
     /** `address` is where the process answers queries. */
-    constructor(around: Surroundings, address: string | undefined);
+    constructor(around: StreamsContext, address: string | undefined);
     get tasks(): TaskSet | undefined;
     get state(): 'joining' | 'restoring' | 'running' | 'disconnected';
     /** Works until `stop`, and then commits and leaves the group. */

@@ -1,6 +1,6 @@
 import { type Cluster, type Consumer, type DeliveryCallback, type PartitionOffset, Producer, type ProducerRecord } from '../../client/api.js';
 import type { Settings } from './settings.js';
-import type { Surroundings } from './surroundings.js';
+import type { StreamsContext } from './context.js';
 export declare function transactionalIdOf(applicationId: string, processId: string): string;
 /** An application that has not asked for exactly once also runs where it cannot have transactions. */
 export declare function withPossibleGuarantee(cluster: Cluster, settings: Settings, processId: string): Promise<Settings>;
@@ -10,7 +10,7 @@ export declare class Writer {
     hasWritten: boolean;
     hasRoom: boolean;
     readonly producer: Producer;
-    constructor(around: Surroundings);
+    constructor(around: StreamsContext);
     get isFull(): boolean;
     /** The first call also settles the transaction of the writer before this one. */
     begin(): Promise<void>;

@@ -1,4 +1,4 @@
-/** What a task needs from its surroundings. The runtime and the test driver each provide it. */
+/** What a task needs from its environment. The runtime and the test driver each provide it. */
 import type { DeliveryCallback, ProducerRecord } from '../../client/api.js';
 import type { Place } from '../errors.js';
 import type { TaskState } from '../state/task-state.js';

@@ -12,23 +12,23 @@ import { waitUntil } from '../../../support/wait-until.ts'
 const DAY_MS = 86_400_000
 const config = { logDirs: ['/a', '/b'] }
 
-let surroundings: { files: CrashingFiles }
+let context: { files: CrashingFiles }
 let machine: ManualClock
 let clock: BrokerClock
 
 beforeEach(() => {
-  surroundings = { files: new CrashingFiles() }
-  for (const path of config.logDirs) surroundings.files.makeDirectory(path)
+  context = { files: new CrashingFiles() }
+  for (const path of config.logDirs) context.files.makeDirectory(path)
   machine = new ManualClock()
   clock = new BrokerClock(machine)
 })
 
 function remember(online: readonly string[]): () => Promise<void> {
   const healths = config.logDirs.map((path) => ({ path, isOnline: online.includes(path) }))
-  return rememberClock({ clock, logs: { healths }, logger: silentLogger, surroundings })
+  return rememberClock({ clock, logs: { healths }, logger: silentLogger, surroundings: context })
 }
 
-const recall = () => recallClock({ config, surroundings })
+const recall = () => recallClock({ config, surroundings: context })
 
 test('saves the state of the clock at once, every minute, and when the broker stops', async () => {
   const stop = remember(['/a', '/b'])
@@ -55,7 +55,7 @@ test('saves at once what a new broker hears first, because it may be killed with
 
 test('saves the clock in every online log directory, in case a disk is replaced', async () => {
   await remember(['/a', '/b'])()
-  surroundings.files.remove(`/a/${CLOCK_MEMORY}`)
+  context.files.remove(`/a/${CLOCK_MEMORY}`)
   expect(recall()).toEqual(clock.memory())
 })
 
@@ -68,7 +68,7 @@ test('skips offline log directories, and reads the latest saved state', async ()
 
 test('ignores a saved state that is damaged', () => {
   const write = (text: string): void => {
-    const file = surroundings.files.open(`/a/${CLOCK_MEMORY}`, { create: true })
+    const file = context.files.open(`/a/${CLOCK_MEMORY}`, { create: true })
     file.write([Buffer.from(text)], 0)
     file.close()
   }

@@ -208,10 +208,10 @@ export function driftCases(serverOf: () => PostgresServer): void {
         await after('ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (n)')
       ).streaming()
       const stored = await withRequest(task)
-      const wish = { tables: ['*'], areEmptied: false, areConfirmed: true } as const
+      const request = { tables: ['*'], areEmptied: false, areConfirmed: true } as const
       const next = start({}, [
         ...stored,
-        ...postgresConnector.snapshotRequests!(task.context.settings, stored, wish),
+        ...postgresConnector.snapshotRequests!(task.context.settings, stored, request),
       ])
       expect(flagsOf(await next.streaming())).toBe('')
       expect(await next.take(1)).toEqual(['r 1,5'])

@@ -175,7 +175,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     )
   }, 120_000)
 
-  test('both cures of a topic with retention end its warning', async () => {
+  test('both fixes of a topic with retention end its warning', async () => {
     await createTopics(scene.cluster, [{ name: topic }])
     await start()
     await says('Retention deletes old records')

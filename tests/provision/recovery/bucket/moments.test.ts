@@ -197,8 +197,8 @@ clusterTest('a point with a gap is not complete', {}, async (old) => {
   const skipped = withRemoved(manifest, withStart(manifest, 3), atMs)
   old.bucket.objects.set(manifestKey(manifest), encodeDocument(skipped))
   const next = old.other()
-  for (const wish of [{}, { atMs }]) {
-    const { point } = await next.site.ask('findPoint', wish)
+  for (const request of [{}, { atMs }]) {
+    const { point } = await next.site.ask('findPoint', request)
     expect(point!.topics.find(({ name }) => name === 't')!.positions[0]![1]).toBe(1)
   }
   for (const name of await listPoints(old.bucket))

@@ -4,7 +4,7 @@ import { nodeOfBroker } from '../../common/broker-ids.ts'
 import type { ExpectedNode } from '../settings.ts'
 import type { Brokers } from './brokers.ts'
 import type { Disks } from './disks.ts'
-import type { NodePicture } from './picture.ts'
+import type { NodeSnapshot } from './snapshot.ts'
 
 /** `holders` are the brokers with a replica. The console may never have seen some of them. */
 export function nodesOf(
@@ -12,7 +12,7 @@ export function nodesOf(
   brokers: Brokers,
   holders: ReadonlySet<number>,
   disks: Disks,
-): NodePicture[] {
+): NodeSnapshot[] {
   const nodeOf = new Map(expected.flatMap((node) => node.brokers.map(({ id }) => [id, node.id] as const)))
   for (const ids of brokersByNode([...brokers.known.values()]))
     for (const id of ids) if (!nodeOf.has(id)) nodeOf.set(id, nodeOf.get(ids[0]!) ?? ids[0]!)

@@ -1,26 +1,26 @@
 /**
- * What the console knows of the cluster through Kafka's protocol. A picture never changes. The next picture shares each topic and
+ * What the console knows of the cluster through Kafka's protocol. A snapshot never changes. The next snapshot shares each topic and
  * group that is still the same. Names come from users, so they are keys of a `Map` and never of an object. Null means: not known.
  */
 import type { ShareGroupOffset } from '../../client/admin/share-groups.ts'
 import type { OpenTransaction } from '../../diagnosis/transaction-problems.ts'
 
-export interface Picture {
+export interface ClusterSnapshot {
   readonly revision: number
   readonly clusterId: string | null
   /** When a broker last answered. */
   readonly seenMs: number | null
-  /** Why no broker answers. The rest of the picture is then as it was at `seenMs`. */
+  /** Why no broker answers. The rest of the snapshot is then as it was at `seenMs`. */
   readonly unreachable: string | null
   /** False until topics, offsets and groups were each read once. */
   readonly isComplete: boolean
   readonly controller: number | null
   /** The nodes that provisioning expects, and all others that have a broker or a replica. */
-  readonly nodes: readonly NodePicture[]
-  readonly topics: ReadonlyMap<string, TopicPicture>
+  readonly nodes: readonly NodeSnapshot[]
+  readonly topics: ReadonlyMap<string, TopicSnapshot>
   /** It grows when topics, leaders, replicas, moves or settings of topics change, but not with offsets and sizes. */
   readonly layout?: number
-  readonly groups: ReadonlyMap<string, GroupPicture>
+  readonly groups: ReadonlyMap<string, GroupSnapshot>
   /** False while a coordinator does not list its groups. */
   readonly hasAllGroups?: boolean
   /** When the round began that has read the groups and offsets. */
@@ -35,18 +35,18 @@ export interface Picture {
   readonly limits: readonly string[]
 }
 
-export interface NodePicture {
+export interface NodeSnapshot {
   readonly id: number
   readonly address: string
   readonly rack: string | null
-  readonly brokers: readonly BrokerPicture[]
+  readonly brokers: readonly BrokerSnapshot[]
   /** While the node is away, they stay as they were. */
-  readonly disks: readonly DiskPicture[]
+  readonly disks: readonly DiskSnapshot[]
   /** `disk.reserve.percent` and `disk.reserve.min.bytes`. `minBytes` is null if it has its default. Apache Kafka has no reserve. */
   readonly reserve?: { readonly percent: number; readonly minBytes: number | null } | null
 }
 
-export interface BrokerPicture {
+export interface BrokerSnapshot {
   readonly id: number
   readonly port: number
   /** Whether the metadata lists it. */
@@ -57,7 +57,7 @@ export interface BrokerPicture {
   readonly isRefused?: boolean
 }
 
-export interface DiskPicture {
+export interface DiskSnapshot {
   readonly path: string
   readonly totalBytes: number | null
   readonly freeBytes: number | null
@@ -67,7 +67,7 @@ export interface DiskPicture {
   readonly error: string | null
 }
 
-export interface TopicPicture {
+export interface TopicSnapshot {
   readonly name: string
   readonly id?: string
   readonly isInternal: boolean
@@ -80,10 +80,10 @@ export interface TopicPicture {
   /** Only for a tiered topic: what it keeps on the disks. */
   readonly tiering?: { readonly retentionMs: number; readonly retentionBytes: number } | undefined
   /** The index of a partition is its number. */
-  readonly partitions: readonly PartitionPicture[]
+  readonly partitions: readonly PartitionSnapshot[]
 }
 
-export interface PartitionPicture {
+export interface PartitionSnapshot {
   readonly leader: number | null
   readonly leaderEpoch: number
   readonly replicas: readonly number[]
@@ -102,15 +102,15 @@ export interface PartitionPicture {
   readonly error: string | null
 }
 
-export interface GroupPicture {
+export interface GroupSnapshot {
   readonly id: string
   readonly state: string
   readonly protocol: string
   /** A share group. Its `committed` offsets are start offsets, and its lag leaves out the later records that it has finished. */
   readonly isQueue?: boolean
   readonly coordinator: number | null
-  readonly members: readonly MemberPicture[]
-  readonly offsets: readonly OffsetPicture[]
+  readonly members: readonly MemberSnapshot[]
+  readonly offsets: readonly OffsetSnapshot[]
   readonly lag: number | null
   readonly lagSeconds: number | null
   /** By how many records the lag has grown in a second, over the last minute. */
@@ -118,7 +118,7 @@ export interface GroupPicture {
   readonly error: string | null
 }
 
-export interface MemberPicture {
+export interface MemberSnapshot {
   readonly id: string
   readonly instanceId: string | null
   readonly clientId: string
@@ -126,7 +126,7 @@ export interface MemberPicture {
 }
 
 /** A partition for which the group has committed, or which a member reads. */
-export interface OffsetPicture {
+export interface OffsetSnapshot {
   readonly topic: string
   readonly partition: number
   readonly committed: number | null
@@ -146,7 +146,20 @@ export interface OffsetPicture {
   readonly error: string | null
   /** Only in a share group: all members that read it, and what the group has done there. */
   readonly workers?: readonly string[] | undefined
-  readonly queue?: QueuePicture | undefined
+  readonly queue?: QueueSnapshot | undefined
 }
 
-export type QueuePicture = Omit<ShareGroupOffset, 'startOffset' | 'leaderEpoch' | 'lag'>
+export type QueueSnapshot = Omit<ShareGroupOffset, 'startOffset' | 'leaderEpoch' | 'lag'>
+
+/** @deprecated The names up to 0.5.0. */
+export type {
+  BrokerSnapshot as BrokerPicture,
+  ClusterSnapshot as Picture,
+  DiskSnapshot as DiskPicture,
+  GroupSnapshot as GroupPicture,
+  MemberSnapshot as MemberPicture,
+  NodeSnapshot as NodePicture,
+  OffsetSnapshot as OffsetPicture,
+  PartitionSnapshot as PartitionPicture,
+  TopicSnapshot as TopicPicture,
+}

@@ -4,7 +4,7 @@ import { Cluster } from '../../../client/cluster.ts'
 import { Consumer } from '../../../client/consumer/consumer.ts'
 import { allChecked } from '../../../client/errors.ts'
 import { Producer } from '../../../client/producer/producer.ts'
-import { startPicture } from '../../../console/picture/start.ts'
+import { startSnapshots } from '../../../console/snapshot/start.ts'
 import { kafkaTools } from '../../setup/kafka-tools.ts'
 import { partContext } from '../../support/console-context.ts'
 import { startKafkaServer } from '../../support/kafka-server.ts'
@@ -16,7 +16,7 @@ const SETTINGS = { 'offsets.topic.num.partitions': '1', 'group.initial.rebalance
 const HOUR_MS = 3_600_000
 
 await describeWith(kafkaTools, "on Apache Kafka's server", (tools) => {
-  test('the picture has all its parts, and says when the server freezes', async () => {
+  test('the snapshot has all its parts, and says when the server freezes', async () => {
     const server = await startKafkaServer(tools, {
       overrides: SETTINGS,
       jvm: ['-Xmx400m', '-XX:TieredStopAtLevel=1'],
@@ -47,13 +47,13 @@ await describeWith(kafkaTools, "on Apache Kafka's server", (tools) => {
         consumer.subscribe(['orders'])
         await waitUntil(async () => (await consumer.poll({ timeoutMs: 200 })).length > 0, 'a record', 60_000)
       }
-      const picture = (source = startPicture(partContext({ kafka, logger })))
+      const snapshot = (source = startSnapshots(partContext({ kafka, logger })))
       await waitUntil(async () => {
-        await picture.refresh()
-        return (picture.current.groups.get('late')?.lagSeconds ?? 0) >= 3600
+        await snapshot.refresh()
+        return (snapshot.current.groups.get('late')?.lagSeconds ?? 0) >= 3600
       }, 'the age of the first record')
-      const { topics, groups } = picture.current
-      expect(picture.current).toMatchObject({
+      const { topics, groups } = snapshot.current
+      expect(snapshot.current).toMatchObject({
         isComplete: true,
         controller: 1,
         quorum: { leader: 1, voters: [{ id: 1, isAway: false }] },
@@ -73,7 +73,7 @@ await describeWith(kafkaTools, "on Apache Kafka's server", (tools) => {
           offsets: [{ topic: 'orders', member: expect.any(String) }],
         })
       server.pause()
-      await waitUntil(() => picture.current.unreachable !== null, 'no broker answers')
+      await waitUntil(() => snapshot.current.unreachable !== null, 'no broker answers')
       expect(lines).toEqual([])
     } finally {
       server.resume()

@@ -7,7 +7,7 @@ import type { Schemas } from './schemas.js';
 import type { Settings } from './settings.js';
 import type { Topics } from './topics.js';
 /** What the parts of a running application share. */
-export interface Surroundings {
+export interface StreamsContext {
     /** New at each start. */
     readonly processId: string;
     readonly topology: Topology;
@@ -25,3 +25,5 @@ export interface Alarm {
     /** The loop throws the error. */
     readonly fail: (error: unknown) => void;
 }
+/** @deprecated The name up to 0.5.0. */
+export { type StreamsContext as Surroundings };

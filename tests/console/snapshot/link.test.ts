@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 
 import type { Cluster } from '../../../client/cluster.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
-import { Link } from '../../../console/picture/link.ts'
+import { Link } from '../../../console/snapshot/link.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 
 const WITHOUT_ANSWERS = { connection: () => ({ request: () => new Promise(() => {}) }) } as unknown as Cluster

@@ -1,6 +1,6 @@
 /** All that the console has learned about one partition. Most partitions are idle, so a sample without news must cost next to nothing. */
 import type { TopicMetadata } from '../../client/cluster.ts'
-import type { PartitionPicture } from './picture.ts'
+import type { PartitionSnapshot } from './snapshot.ts'
 import { sameJsonOr, sameListOr, sameOr } from './sharing.ts'
 import { Trail } from './trail.ts'
 
@@ -22,7 +22,7 @@ export class Partition {
   stableEnd: number | null = null
   #hasTransaction = false
   readonly #changedTopics: Set<string>
-  #move: PartitionPicture['move'] = null
+  #move: PartitionSnapshot['move'] = null
   /** Why the last question for its offsets has failed. */
   #failure: string | null = null
   #leaderEpoch = -1
@@ -35,7 +35,7 @@ export class Partition {
   #countedEnd = -1
   #weighedBytes = -1
   #weighedEnd = -1
-  #picture: PartitionPicture | undefined
+  #snapshot: PartitionSnapshot | undefined
   #isChanged = false
 
   /** At each change, the partition adds its topic to `changedTopics`. */
@@ -68,7 +68,7 @@ export class Partition {
     return true
   }
 
-  setMove(move: PartitionPicture['move']): void {
+  setMove(move: PartitionSnapshot['move']): void {
     if (sameJsonOr(this.#move, move) === this.#move) return
     this.#move = move
     this.#change()
@@ -128,13 +128,13 @@ export class Partition {
     this.#weighedEnd = end
   }
 
-  picture(): PartitionPicture {
-    if (!this.#isChanged) return this.#picture!
+  picture(): PartitionSnapshot {
+    if (!this.#isChanged) return this.#snapshot!
     this.#isChanged = false
     const { error } = this
     const recordsRate = error === null ? this.#recordsRate : null
     const recordBytes = this.#recordBytes ?? (recordsRate === 0 && this.#weighedBytes >= 0 ? 0 : null)
-    return (this.#picture = sameOr(this.#picture, {
+    return (this.#snapshot = sameOr(this.#snapshot, {
       leader: this.leader,
       leaderEpoch: this.#leaderEpoch,
       replicas: this.replicas,

@@ -9,7 +9,7 @@ import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import type { KafkaError } from '../../common/protocol/errors.ts'
 import { Partition } from './partition.ts'
 import { inParts, NAMES_IN_PART } from './parts.ts'
-import type { TopicPicture } from './picture.ts'
+import type { TopicSnapshot } from './snapshot.ts'
 import { isRefusal } from './reasons.ts'
 import { sameListOr, sameOr } from './sharing.ts'
 import { UnlessSame } from './unless-same.ts'
@@ -22,7 +22,7 @@ interface Topic {
   readonly isInternal: boolean
   readonly partitions: Partition[]
   /** Undefined until the console has asked. */
-  settings?: Pick<TopicPicture, keyof typeof KEYS | 'tiering' | 'isMirrored'>
+  settings?: Pick<TopicSnapshot, keyof typeof KEYS | 'tiering' | 'isMirrored'>
 }
 
 const KEYS = {
@@ -43,13 +43,13 @@ export class Topics {
   holders: ReadonlySet<number> = new Set()
   #topics = new Map<string, Topic>()
   #moving: readonly Partition[] = []
-  #pictures: ReadonlyMap<string, TopicPicture> = new Map()
-  /** The topics whose pictures are out of date, and the deleted topics. */
+  #snapshots: ReadonlyMap<string, TopicSnapshot> = new Map()
+  /** The topics whose snapshots are out of date, and the deleted topics. */
   readonly #changed = new Set<string>()
   readonly #metadata = new UnlessSame(Metadata)
   lacksSettings = false
   partitionCount = 0
-  /** See `Picture.layout`. */
+  /** See `Snapshot.layout`. */
   layout = 0
 
   partitionsOf(topic: string): readonly Partition[] | undefined {
@@ -124,19 +124,19 @@ export class Topics {
     if (refusal !== undefined) throw refusal
   }
 
-  pictures(): ReadonlyMap<string, TopicPicture> {
-    if (this.#changed.size === 0) return this.#pictures
-    const pictures = new Map(this.#pictures)
+  pictures(): ReadonlyMap<string, TopicSnapshot> {
+    if (this.#changed.size === 0) return this.#snapshots
+    const snapshots = new Map(this.#snapshots)
     let isSame = true
     for (const name of this.#changed) {
       const topic = this.#topics.get(name)
       if (topic === undefined) {
-        if (pictures.delete(name)) isSame = false
+        if (snapshots.delete(name)) isSame = false
         continue
       }
       const { id, isInternal, settings, partitions } = topic
-      const former = this.#pictures.get(name)
-      const picture = {
+      const former = this.#snapshots.get(name)
+      const snapshot = {
         name,
         id,
         isInternal,
@@ -151,12 +151,12 @@ export class Topics {
           partitions.map((partition) => partition.picture()),
         ),
       }
-      if (sameOr(former, picture) === former) continue
-      pictures.set(name, picture)
+      if (sameOr(former, snapshot) === former) continue
+      snapshots.set(name, snapshot)
       isSame = false
     }
     this.#changed.clear()
-    return isSame ? this.#pictures : (this.#pictures = pictures)
+    return isSame ? this.#snapshots : (this.#snapshots = snapshots)
   }
 
   #describe(described: readonly TopicMetadata[]): void {

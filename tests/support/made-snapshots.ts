@@ -1,6 +1,11 @@
-/** Pictures of a cluster that does not exist, for the tests of the console's views and history. */
+/** Snapshots of a cluster that does not exist, for the tests of the console's views and history. */
 import type { Changing } from '../../console/parts.ts'
-import type { GroupPicture, PartitionPicture, Picture, TopicPicture } from '../../console/picture/picture.ts'
+import type {
+  GroupSnapshot,
+  PartitionSnapshot,
+  ClusterSnapshot,
+  TopicSnapshot,
+} from '../../console/snapshot/snapshot.ts'
 
 export class Changeable<T> implements Changing<T> {
   current: T
@@ -21,7 +26,7 @@ export class Changeable<T> implements Changing<T> {
   }
 }
 
-export function madeTopic(name: string, ...partitions: Partial<PartitionPicture>[]): TopicPicture {
+export function madeTopic(name: string, ...partitions: Partial<PartitionSnapshot>[]): TopicSnapshot {
   const usual = {
     leader: 1,
     leaderEpoch: 0,
@@ -45,7 +50,7 @@ export function madeTopic(name: string, ...partitions: Partial<PartitionPicture>
 }
 
 /** Each entry is a topic with the lags of its partitions. A record of lag is two seconds. */
-export function madeGroup(id: string, ...topics: [topic: string, ...lags: number[]][]): GroupPicture {
+export function madeGroup(id: string, ...topics: [topic: string, ...lags: number[]][]): GroupSnapshot {
   const offsets = topics.flatMap(([topic, ...lags]) =>
     lags.map((lag, partition) => ({
       topic,
@@ -74,7 +79,10 @@ export function madeGroup(id: string, ...topics: [topic: string, ...lags: number
   }
 }
 
-export function madePicture(topics: readonly TopicPicture[], groups: readonly GroupPicture[] = []): Picture {
+export function madeSnapshot(
+  topics: readonly TopicSnapshot[],
+  groups: readonly GroupSnapshot[] = [],
+): ClusterSnapshot {
   const disks = [{ path: '/logs', totalBytes: 9000, freeBytes: 6000, logBytes: 2000, error: null }]
   return {
     revision: 1,

@@ -8,7 +8,7 @@ import type { Settings } from './settings.ts'
 import type { Topics } from './topics.ts'
 
 /** What the parts of a running application share. */
-export interface Surroundings {
+export interface StreamsContext {
   /** New at each start. */
   readonly processId: string
   readonly topology: Topology
@@ -27,3 +27,6 @@ export interface Alarm {
   /** The loop throws the error. */
   readonly fail: (error: unknown) => void
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { type StreamsContext as Surroundings }

@@ -4,7 +4,7 @@ import { checked } from '../../client/errors.ts'
 import { nodeOfBroker } from '../../common/broker-ids.ts'
 import { DescribeQuorum } from '../../common/protocol/apis/describe-quorum.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
-import type { Picture } from './picture.ts'
+import type { ClusterSnapshot } from './snapshot.ts'
 import { isRefusal } from './reasons.ts'
 
 /** Apache Kafka's voters fetch twice a second. */
@@ -15,7 +15,7 @@ const LOST_AFTER_FAILURES = 2
 const REQUEST = { topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] }
 
 export class Quorum {
-  picture: Picture['quorum'] = null
+  picture: ClusterSnapshot['quorum'] = null
   /** The controller's own id, which may be that of an extra broker. */
   controller: number | null = null
   #failures = 0

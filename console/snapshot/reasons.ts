@@ -1,4 +1,4 @@
-/** Says in a sentence why a part of the picture is missing. */
+/** Says in a sentence why a part of the snapshot is missing. */
 import { errorName, KafkaError } from '../../common/protocol/errors.ts'
 
 export function reasonOf(error: Error): string {

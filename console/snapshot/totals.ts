@@ -1,6 +1,6 @@
-/** Sums over the partitions of a topic or a group. Each is computed once, since a picture never changes. */
+/** Sums over the partitions of a topic or a group. Each is computed once, since a snapshot never changes. */
 import type { QueueStatus } from '../../diagnosis/queue-problems.ts'
-import type { GroupPicture, OffsetPicture, TopicPicture } from './picture.ts'
+import type { GroupSnapshot, OffsetSnapshot, TopicSnapshot } from './snapshot.ts'
 
 export interface TopicTotals {
   readonly offline: number
@@ -47,12 +47,12 @@ export function remembered<Key extends object, Value>(compute: (key: Key) => Val
 }
 
 /** The leader's size, or else the largest that is known. */
-export function sizeOf({ leader, replicas, bytes }: TopicPicture['partitions'][number]): number | null {
+export function sizeOf({ leader, replicas, bytes }: TopicSnapshot['partitions'][number]): number | null {
   return bytes[replicas.indexOf(leader ?? -1)] ?? maxOf(bytes, (size) => size)
 }
 
 /** Kafka's own topics are no traffic. Without other topics, the rates are 0. */
-export function ratesOf(topics: Iterable<TopicPicture>): Record<'recordsRate' | 'bytesRate', number | null> {
+export function ratesOf(topics: Iterable<TopicSnapshot>): Record<'recordsRate' | 'bytesRate', number | null> {
   let [records, bytes] = [0, 0]
   let [isEmpty, hasRecords, hasBytes] = [true, false, false]
   for (const { isInternal, partitions } of topics) {
@@ -71,7 +71,7 @@ export function ratesOf(topics: Iterable<TopicPicture>): Record<'recordsRate' | 
   }
 }
 
-export const totalsOf = remembered(({ partitions, minInsyncReplicas }: TopicPicture): TopicTotals => {
+export const totalsOf = remembered(({ partitions, minInsyncReplicas }: TopicSnapshot): TopicTotals => {
   let [offline, underMinIsr, underReplicated, moving, replicationFactor] = [0, 0, 0, 0, 0]
   for (const { leader, replicas, inSync, move } of partitions) {
     // A replica that is being added is not missed yet.
@@ -95,12 +95,12 @@ export const totalsOf = remembered(({ partitions, minInsyncReplicas }: TopicPict
 })
 
 /** Only a share group has several members in one partition. */
-export function readersOf({ member, workers }: OffsetPicture): readonly string[] {
+export function readersOf({ member, workers }: OffsetSnapshot): readonly string[] {
   return workers ?? (member === null ? [] : [member])
 }
 
 /** A share group that cannot be read now has no backlog and no age, because the last ones may be old. */
-export function queueStatusOf({ id, members, offsets, lag, lagSeconds, error }: GroupPicture): QueueStatus {
+export function queueStatusOf({ id, members, offsets, lag, lagSeconds, error }: GroupSnapshot): QueueStatus {
   const isRead = error === null && offsets.every((offset) => offset.error === null)
   return {
     group: id,
@@ -111,7 +111,7 @@ export function queueStatusOf({ id, members, offsets, lag, lagSeconds, error }: 
   }
 }
 
-export const lagsByTopic = remembered(({ offsets }: GroupPicture): ReadonlyMap<string, Lag> => {
+export const lagsByTopic = remembered(({ offsets }: GroupSnapshot): ReadonlyMap<string, Lag> => {
   const lags = new Map<string, { lag: number | null; lagSeconds: number | null }>()
   for (const { topic, lag, lagSeconds } of offsets) {
     let sum = lags.get(topic)

@@ -2,7 +2,7 @@
 import type { FetchedOffsets, FetchedShareOffsets, FoundMembers } from '../../client/admin/many-groups.ts'
 import type { Gap } from './offsets.ts'
 import type { Partition } from './partition.ts'
-import type { GroupPicture, OffsetPicture, QueuePicture } from './picture.ts'
+import type { GroupSnapshot, OffsetSnapshot, QueueSnapshot } from './snapshot.ts'
 import { reasonOf, reasonOfCode } from './reasons.ts'
 import { sameListOr, sameOr } from './sharing.ts'
 import type { Topics } from './topics.ts'
@@ -17,15 +17,15 @@ interface Position {
   committed: number | null
   member: string | null
   error: string | null
-  picture: OffsetPicture | undefined
-  /** When the commit was first in a picture, by the monotonic clock. */
+  picture: OffsetSnapshot | undefined
+  /** When the commit was first in a snapshot, by the monotonic clock. */
   committedMs?: number
-  /** The start of the log in the last picture. */
+  /** The start of the log in the last snapshot. */
   start?: number | undefined
   gap?: Gap | undefined
   /** The next three are only for a share group. `unfinished` is the lag that its coordinator tells. */
   workers?: string[] | undefined
-  queue?: QueuePicture | undefined
+  queue?: QueueSnapshot | undefined
   unfinished?: number | null
 }
 
@@ -47,14 +47,14 @@ export class Group {
   error: string | null = null
   /** In how many rounds no broker has listed it. */
   missed = 0
-  /** Whether its offsets were read since the last picture. */
+  /** Whether its offsets were read since the last snapshot. */
   #isFresh = false
-  #members: GroupPicture['members'] = []
+  #members: GroupSnapshot['members'] = []
   /** By topic. The index of a position is the number of its partition. */
   readonly #positions = new Map<string, (Position | undefined)[]>()
   /** Pairs of a time and a lag. */
   #lags: number[] = []
-  #picture: GroupPicture | undefined
+  #snapshot: GroupSnapshot | undefined
 
   constructor(id: string, coordinator: number, isQueue = false) {
     this.id = id
@@ -63,7 +63,7 @@ export class Group {
   }
 
   get offsetCount(): number {
-    return this.#picture?.offsets.length ?? 0
+    return this.#snapshot?.offsets.length ?? 0
   }
 
   setOffsets(fetched: FetchedOffsets['topics'], topics: Topics): void {
@@ -125,15 +125,21 @@ export class Group {
     }
   }
 
-  picture(topics: Topics, moment: Moment): GroupPicture {
+  picture(topics: Topics, moment: Moment): GroupSnapshot {
     const { state, coordinator, error } = this
     // With old commits and new ends, the lag would grow as if the group stood still.
-    if (!this.#isFresh && this.#picture !== undefined) {
-      const lagRate = error === null ? this.#picture.lagRate : null
-      return (this.#picture = sameOr(this.#picture, { ...this.#picture, state, coordinator, lagRate, error }))
+    if (!this.#isFresh && this.#snapshot !== undefined) {
+      const lagRate = error === null ? this.#snapshot.lagRate : null
+      return (this.#snapshot = sameOr(this.#snapshot, {
+        ...this.#snapshot,
+        state,
+        coordinator,
+        lagRate,
+        error,
+      }))
     }
     this.#isFresh = false
-    const offsets: OffsetPicture[] = []
+    const offsets: OffsetSnapshot[] = []
     let lag: number | null = null
     let lagSeconds: number | null = null
     for (const topic of [...this.#positions.keys()].sort()) {
@@ -155,14 +161,14 @@ export class Group {
     }
     // More or fewer partitions change the sum, although the group has not fallen behind.
     if (offsets.length !== this.offsetCount) this.#lags = []
-    return (this.#picture = sameOr(this.#picture, {
+    return (this.#snapshot = sameOr(this.#snapshot, {
       id: this.id,
       state: this.state,
       protocol: this.protocol,
       ...(this.isQueue && { isQueue: true }),
       coordinator: this.coordinator,
       members: this.#members,
-      offsets: sameListOr(this.#picture?.offsets, offsets),
+      offsets: sameListOr(this.#snapshot?.offsets, offsets),
       lag,
       lagSeconds,
       lagRate: this.error === null && lag !== null ? this.#lagRate(moment.monotonicMs, lag) : null,
@@ -170,7 +176,7 @@ export class Group {
     }))
   }
 
-  #offsetOf(position: Position, partition: Partition, moment: Moment): OffsetPicture {
+  #offsetOf(position: Position, partition: Partition, moment: Moment): OffsetSnapshot {
     const { committed, member, picture: former } = position
     const error = position.error ?? partition.error
     if (former === undefined || former.committed !== committed) {

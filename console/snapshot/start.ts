@@ -1,9 +1,9 @@
-/** Keeps the picture of a cluster fresh. Each kind of question has its own rhythm, so none waits for another. */
+/** Keeps the snapshot of a cluster fresh. Each kind of question has its own rhythm, so none waits for another. */
 import { fetchesManyGroups } from '../../client/admin/many-groups.ts'
 import { Cluster } from '../../client/cluster.ts'
 import type { Connection } from '../../client/connection.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
-import type { Context, PictureSource } from '../parts.ts'
+import type { Context, SnapshotSource } from '../parts.ts'
 import { Brokers } from './brokers.ts'
 import { Disks } from './disks.ts'
 import { Groups } from './groups.ts'
@@ -11,7 +11,7 @@ import { nodesOf } from './nodes.ts'
 import { lookBack, readGaps, readOffsets, type Gap } from './offsets.ts'
 import type { Partition } from './partition.ts'
 import { PARTITIONS_IN_PART } from './parts.ts'
-import type { Picture } from './picture.ts'
+import type { ClusterSnapshot } from './snapshot.ts'
 import { Quorum } from './quorum.ts'
 import { Limits, reasonOf } from './reasons.ts'
 import { Errands, Rhythm, within } from './rhythm.ts'
@@ -34,12 +34,12 @@ const REFRESH_WITHIN_MS = 4000
 const CONNECT_WITHIN_MS = 5000
 const ON_CLUSTER = 'Describe on the cluster'
 
-export function startPicture(context: Context): PictureSource {
+export function startSnapshots(context: Context): SnapshotSource {
   return new Survey(context)
 }
 
-class Survey implements PictureSource {
-  current: Picture
+class Survey implements SnapshotSource {
+  current: ClusterSnapshot
   readonly #context: Context
   readonly #cluster: Cluster
   readonly #brokers: Brokers
@@ -49,12 +49,12 @@ class Survey implements PictureSource {
   readonly #transactions = new Transactions()
   readonly #quorum = new Quorum()
   readonly #limits = new Limits()
-  readonly #listeners = new Set<(picture: Picture) => void>()
+  readonly #listeners = new Set<(snapshot: ClusterSnapshot) => void>()
   readonly #rhythms: Record<'pulse' | 'metadata' | 'quorum' | 'offsets' | 'settings', Rhythm>
   readonly #errands: Record<'groups' | 'offsets' | 'disks' | 'transactions', Errands>
   #tooShort = new Set<Partition>()
   #gaps: Gap[] = []
-  #round: Pick<Picture, 'offsetsMs' | 'hasAllGroups' | 'transactions'> = {}
+  #round: Pick<ClusterSnapshot, 'offsetsMs' | 'hasAllGroups' | 'transactions'> = {}
   #settingsDueMs = -Infinity
   #roundsToThorough = 0
   #isComplete = false
@@ -107,7 +107,7 @@ class Survey implements PictureSource {
     void this.#rhythms.pulse.now()
   }
 
-  subscribe(listener: (picture: Picture) => void): () => void {
+  subscribe(listener: (snapshot: ClusterSnapshot) => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }
@@ -270,22 +270,22 @@ class Survey implements PictureSource {
 
   #publish(): void {
     if (this.#isStopped) return
-    const picture = this.#compose(this.current)
-    if (picture === this.current) return
-    this.current = picture
+    const snapshot = this.#compose(this.current)
+    if (snapshot === this.current) return
+    this.current = snapshot
     for (const listener of this.#listeners) {
       try {
-        listener(picture)
+        listener(snapshot)
       } catch (error) {
-        this.#context.logger.error({ error }, 'a part of the console failed on a new picture')
+        this.#context.logger.error({ error }, 'a part of the console failed on a new snapshot')
       }
     }
   }
 
-  #compose(former: Picture | undefined): Picture {
+  #compose(former: ClusterSnapshot | undefined): ClusterSnapshot {
     const { agreed, seenMs, unreachable } = this.#brokers
     const nodes = nodesOf(this.#context.settings.nodes, this.#brokers, this.#topics.holders, this.#disks)
-    const picture = sameOr(former, {
+    const snapshot = sameOr(former, {
       revision: former?.revision ?? 0,
       clusterId: agreed?.clusterId ?? null,
       seenMs,
@@ -300,7 +300,7 @@ class Survey implements PictureSource {
       quorum: sameJsonOr(former?.quorum ?? null, this.#quorum.picture),
       limits: sameJsonOr(former?.limits ?? [], [...this.#limits.all, ...this.#brokers.limits]),
     })
-    return picture === former ? former : { ...picture, revision: picture.revision + 1 }
+    return snapshot === former ? former : { ...snapshot, revision: snapshot.revision + 1 }
   }
 
   /** Apache Kafka with KRaft names a random broker in each Metadata response. Its controller is the leader of the quorum. */
@@ -320,3 +320,6 @@ class Survey implements PictureSource {
     }
   }
 }
+
+/** @deprecated The name up to 0.5.0. */
+export { startSnapshots as startPicture }

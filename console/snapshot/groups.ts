@@ -12,7 +12,7 @@ import { ListGroups } from '../../common/protocol/apis/list-groups.ts'
 import { errorCode } from '../../common/protocol/errors.ts'
 import { Group, type Moment } from './group.ts'
 import { inParts, NAMES_IN_PART, PARTITIONS_IN_PART } from './parts.ts'
-import type { GroupPicture } from './picture.ts'
+import type { GroupSnapshot } from './snapshot.ts'
 import { reasonOfCode } from './reasons.ts'
 import { sameMapOr } from './sharing.ts'
 import type { Topics } from './topics.ts'
@@ -23,7 +23,7 @@ const NOT_FOUND = errorCode('GROUP_ID_NOT_FOUND')
 const NO_COORDINATOR = reasonOfCode(errorCode('COORDINATOR_NOT_AVAILABLE'))
 
 export class Groups {
-  pictures: ReadonlyMap<string, GroupPicture> = new Map()
+  pictures: ReadonlyMap<string, GroupSnapshot> = new Map()
   /** Whether each coordinator has listed its groups. */
   isWhole = false
   readonly #groups = new Map<string, Group>()
@@ -88,7 +88,7 @@ export class Groups {
       brokers.every((id) => this.#lists.has(id)) &&
       (this.#topics.partitionsOf('__consumer_offsets') ?? []).every(({ leader }) => this.#lists.has(leader!))
     this.isWhole = hasAllLists
-    const pictures = new Map<string, GroupPicture>()
+    const snapshots = new Map<string, GroupSnapshot>()
     for (const group of this.#groups.values()) {
       const list = this.#lists.get(group.coordinator)
       if (list?.has(group.id)) group.missed = 0
@@ -97,9 +97,9 @@ export class Groups {
         if (!brokers.includes(group.coordinator)) group.error = NO_COORDINATOR
       }
       if (group.missed >= GONE_AFTER_ROUNDS) this.#groups.delete(group.id)
-      else pictures.set(group.id, group.picture(this.#topics, moment))
+      else snapshots.set(group.id, group.picture(this.#topics, moment))
     }
-    this.pictures = sameMapOr(this.pictures, pictures)
+    this.pictures = sameMapOr(this.pictures, snapshots)
   }
 }
 

@@ -6,7 +6,7 @@ import { checked } from '../../client/errors.ts'
 import { DescribeConfigs } from '../../common/protocol/apis/describe-configs.ts'
 import { DescribeLogDirs } from '../../common/protocol/apis/describe-log-dirs.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
-import type { DiskPicture, NodePicture } from './picture.ts'
+import type { DiskSnapshot, NodeSnapshot } from './snapshot.ts'
 import { reasonOfCode } from './reasons.ts'
 import type { Topics } from './topics.ts'
 
@@ -14,8 +14,8 @@ const RESERVE_KEYS = ['disk.reserve.percent', 'disk.reserve.min.bytes']
 const DEFAULT_SOURCE = 5
 
 export class Disks {
-  readonly #reserves = new Map<number, NonNullable<NodePicture['reserve']>>()
-  readonly #ofBroker = new Map<number, readonly DiskPicture[]>()
+  readonly #reserves = new Map<number, NonNullable<NodeSnapshot['reserve']>>()
+  readonly #ofBroker = new Map<number, readonly DiskSnapshot[]>()
 
   /** Without `isThorough`, it reads the free space, and only the sizes of replicas that move. */
   async read(id: number, broker: Connection, topics: Topics, isThorough: boolean): Promise<void> {
@@ -68,12 +68,12 @@ export class Disks {
     })
   }
 
-  reserveOf(broker: number): NonNullable<NodePicture['reserve']> | null {
+  reserveOf(broker: number): NonNullable<NodeSnapshot['reserve']> | null {
     return this.#reserves.get(broker) ?? null
   }
 
   /** The brokers of a node share its disks. A silent broker's replicas still take their space, but the others know better what is free. */
-  ofNode(brokers: readonly { readonly id: number; readonly isUp: boolean }[]): DiskPicture[] {
+  ofNode(brokers: readonly { readonly id: number; readonly isUp: boolean }[]): DiskSnapshot[] {
     const reports = brokers.flatMap(({ id, isUp }) =>
       (this.#ofBroker.get(id) ?? []).map((disk) => ({ ...disk, isUp })),
     )

@@ -1,5 +1,5 @@
 /**
- * Clusters that real brokers take minutes to reach. The test supplies the picture, the findings and the alerts.
+ * Clusters that real brokers take minutes to reach. The test supplies the snapshot, the findings and the alerts.
  * `npm run bench -- console` measures the page with real partitions.
  */
 import { type AlertsState, getAlerts } from '../../console/api/alerts.ts'
@@ -14,7 +14,7 @@ import {
   tooWideAt360,
 } from '../support/browser.ts'
 import { freePorts } from '../support/free-ports.ts'
-import { Changeable, madeGroup, madePicture, madeTopic } from '../support/made-pictures.ts'
+import { Changeable, madeGroup, madeSnapshot, madeTopic } from '../support/made-snapshots.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { startTestConsole, type TestConsole } from '../support/test-console.ts'
 
@@ -50,7 +50,7 @@ const ALERTS: AlertsState = {
 }
 
 const folder = tempFolder()
-const picture = new Changeable(madePicture([]))
+const snapshot = new Changeable(madeSnapshot([]))
 const findings = new Changeable<readonly Finding[]>([])
 
 const focused = (page: Page, name: string) =>
@@ -64,7 +64,7 @@ await describeInBrowser('the page with a made picture', (open) => {
       bootstrap: `127.0.0.1:${await freePorts(1)}`,
       more(context) {
         const settings = { ...context.settings, stateFolder: folder('history') }
-        const views = startViews({ ...context, settings }, picture, findings)
+        const views = startViews({ ...context, settings }, snapshot, findings)
         return { ...views, handlers: [...views.handlers, handler(getAlerts, fields(), () => ALERTS)] }
       },
     })
@@ -72,13 +72,13 @@ await describeInBrowser('the page with a made picture', (open) => {
   afterAll(() => web.stop())
 
   test('an empty cluster leads to its first topic and its first group', async () => {
-    picture.set(madePicture([]))
+    snapshot.set(madeSnapshot([]))
     const page = await open(`${web.url}#/groups`)
     await page.getByRole('link', { name: 'Begin with a topic' }).click()
     await page.getByRole('button', { name: 'Create the first topic' }).click()
     await allowChangesIn(page)
     await page.getByRole('dialog', { name: 'Create a topic' }).waitFor()
-    picture.set(madePicture([madeTopic('orders', {})]))
+    snapshot.set(madeSnapshot([madeTopic('orders', {})]))
     await page.goBack()
     expect(await page.getByRole('code').textContent()).toBe(
       'bin/kafka-console-consumer.sh --bootstrap-server 10.0.0.1:9092 --topic orders --group my-group',
@@ -86,8 +86,8 @@ await describeInBrowser('the page with a made picture', (open) => {
   })
 
   test('the list marks a group for as long as it has a problem', async () => {
-    picture.set(
-      madePicture(
+    snapshot.set(
+      madeSnapshot(
         [madeTopic('orders', {})],
         ['billing', 'search'].map((id) => madeGroup(id, ['orders', 5])),
       ),
@@ -116,13 +116,13 @@ await describeInBrowser('the page with a made picture', (open) => {
   })
 
   test('a node with two brokers is one row, and shows the replicas of each broker', async () => {
-    const made = madePicture([
+    const made = madeSnapshot([
       madeTopic('orders', {}),
       madeTopic('clicks', { leader: null, replicas: [1001] }),
     ])
     const node = made.nodes[0]!
     const brokers = [...node.brokers, { id: 1001, port: 10_092, isListed: false, silence: null }]
-    picture.set({ ...made, nodes: [{ ...node, brokers }] })
+    snapshot.set({ ...made, nodes: [{ ...node, brokers }] })
     const page = await open(`${web.url}#/nodes`)
     await page.getByRole('row', { name: /^Node 1 1 of 2 up/ }).waitFor()
     expect(await page.getByRole('row', { name: /^Node \d/ }).count()).toBe(1)
@@ -133,7 +133,7 @@ await describeInBrowser('the page with a made picture', (open) => {
   })
 
   test('the keyboard alone finds one of 10,000 topics, and reaches the last row', async () => {
-    picture.set(madePicture(Array.from({ length: 10_000 }, (_, n) => madeTopic(`tenant-${n}`, {}))))
+    snapshot.set(madeSnapshot(Array.from({ length: 10_000 }, (_, n) => madeTopic(`tenant-${n}`, {}))))
     const page = await open(web.url)
     await page.getByRole('heading', { name: 'Overview' }).waitFor()
     await page.keyboard.type('gt')

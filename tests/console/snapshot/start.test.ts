@@ -1,4 +1,4 @@
-/** The picture of real brokers. The console's clock stands still until a test moves it. */
+/** The snapshot of real brokers. The console's clock stands still until a test moves it. */
 import { alterConfigs } from '../../../client/admin/configs.ts'
 import { alterGroupOffsets, deleteGroup } from '../../../client/admin/groups.ts'
 import { alterReassignments } from '../../../client/admin/reassignments.ts'
@@ -14,9 +14,9 @@ import { DescribeQuorum } from '../../../common/protocol/apis/describe-quorum.ts
 import { ListGroups } from '../../../common/protocol/apis/list-groups.ts'
 import { ListOffsets } from '../../../common/protocol/apis/list-offsets.ts'
 import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
-import type { PictureSource } from '../../../console/parts.ts'
-import type { Picture } from '../../../console/picture/picture.ts'
-import { startPicture } from '../../../console/picture/start.ts'
+import type { SnapshotSource } from '../../../console/parts.ts'
+import type { ClusterSnapshot } from '../../../console/snapshot/snapshot.ts'
+import { startSnapshots } from '../../../console/snapshot/start.ts'
 import type { ConsoleSettings } from '../../../console/settings.ts'
 import { BrokerProxy } from '../../support/broker-proxy.ts'
 import { partContext } from '../../support/console-context.ts'
@@ -43,7 +43,7 @@ class Scene {
   readonly brokers: InProcessCluster
   readonly #settings: Record<string, string>
   client!: Cluster
-  source!: PictureSource
+  source!: SnapshotSource
 
   constructor(settings: Record<string, string> = {}) {
     this.#settings = {
@@ -56,7 +56,7 @@ class Scene {
     endings.push(() => this.brokers.stop())
   }
 
-  get picture(): Picture {
+  get picture(): ClusterSnapshot {
     return this.source.current
   }
 
@@ -82,7 +82,7 @@ class Scene {
   watch(settings: Partial<ConsoleSettings> = {}, options: Partial<ClusterOptions> = {}): void {
     const { logger, lines } = recordingLogger()
     const kafka = { bootstrap: this.bootstrap, clientId: WATCHER, ...options }
-    const source = (this.source = startPicture(partContext({ clock: this.clock, logger, kafka, settings })))
+    const source = (this.source = startSnapshots(partContext({ clock: this.clock, logger, kafka, settings })))
     endings.push(async () => {
       await source.stop()
       expect(lines).toEqual([])
@@ -90,7 +90,7 @@ class Scene {
   }
 
   /** Moves the clock in steps, so that brokers that answer never count as silent. */
-  until(what: string, holds: (picture: Picture) => unknown): Promise<void> {
+  until(what: string, holds: (snapshot: ClusterSnapshot) => unknown): Promise<void> {
     return waitUntil(() => {
       if (holds(this.picture)) return true
       this.clock.advance(200)
@@ -99,7 +99,7 @@ class Scene {
   }
 
   /** Lets this time pass, and reads everything again. */
-  async after(ms: number): Promise<Picture> {
+  async after(ms: number): Promise<ClusterSnapshot> {
     await this.source.refresh()
     for (let left = ms; left > 0; left -= 1000) {
       this.clock.advance(1000)
@@ -269,12 +269,12 @@ test('a lost broker costs only its own partitions and groups, and its return men
   await waitUntil(() => scene.picture.nodes[1]!.brokers[0]!.silence !== null, 'silence after one second')
   await scene.write('orders', 0, 5)
   await scene.until('no leader', ({ topics }) => topics.get('orders')!.partitions[1]!.leader === null)
-  const picture = await scene.after(6000)
-  expect(picture).toMatchObject({
+  const snapshot = await scene.after(6000)
+  expect(snapshot).toMatchObject({
     unreachable: null,
     nodes: [{ id: 1 }, { id: 2, brokers: [{ isListed: false }] }],
   })
-  expect(picture.groups.get(kept!)).toMatchObject({
+  expect(snapshot.groups.get(kept!)).toMatchObject({
     lag: 8,
     error: null,
     offsets: [
@@ -282,7 +282,7 @@ test('a lost broker costs only its own partitions and groups, and its return men
       { lag: 3, error: 'The partition has no leader.' },
     ],
   })
-  expect(picture.groups.get(lost!)).toMatchObject({ lag: 3, error: 'The group has no coordinator.' })
+  expect(snapshot.groups.get(lost!)).toMatchObject({ lag: 3, error: 'The group has no coordinator.' })
   await scene.start([2])
   await scene.until(
     'all is back',

@@ -1,4 +1,4 @@
-import { Trail } from '../../../console/picture/trail.ts'
+import { Trail } from '../../../console/snapshot/trail.ts'
 
 const STEP_MS = 5000
 
