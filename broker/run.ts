@@ -42,7 +42,7 @@ docs/configuration.md lists the keys of server.properties.
   --override key=value   use this value instead of the one in the file; can be repeated
   --help                 show this help
 
-The log goes to stdout, one line of JSON for each event. LOG_LEVEL sets how much it says:
+The log goes to stdout, one line of JSON for each event. LOG_LEVEL sets the level:
 ${LOG_LEVELS.join(', ')} (default: info).
 `)
 

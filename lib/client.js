@@ -1470,7 +1470,7 @@ function resolveReferences(given2, environment) {
     const read2 = KINDS2[providerClass.replace("org.apache.kafka.common.config.provider.", "")];
     if (read2 === void 0)
       throw new Error(
-        `${PROVIDERS}.${name}.class=${providerClass} is none of ${Object.keys(KINDS2).join(", ")}`
+        `${PROVIDERS}.${name}.class=${providerClass} is not one of ${Object.keys(KINDS2).join(", ")}`
       );
     const param = (key) => own.get(`${PROVIDERS}.${name}.param.${key}`)?.value;
     const value = read2({ ...wanted, param, environment });
@@ -1517,7 +1517,7 @@ var init_config_providers = __esm({
     };
     REFERENCE = /\$\{([^}:]*):(?:([^}]*?):)?([^}]*?)\}/g;
     PROVIDERS = "config.providers";
-    IF_NO_REFERENCE = "If this text is no reference, put the value into an environment variable, write ${env:VARIABLE}, and set config.providers=env and config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider";
+    IF_NO_REFERENCE = "If this text is not a reference, put the value into an environment variable, write ${env:VARIABLE}, and set config.providers=env and config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider";
     SECRET_KEY = /\.(password|secret|token|key|jaas\.config|certificates|certificate\.chain)$/;
   }
 });
@@ -1943,7 +1943,7 @@ async function readStore(bytes, settings, kind) {
   if (text.includes("-----BEGIN ")) return readPem(text);
   const type = settings.get(KEYS[kind].type) ?? "JKS";
   const advice = FORMATS.includes(type.toUpperCase()) ? "" : `; convert it from ${type} with keytool -importkeystore -deststoretype PKCS12`;
-  throw new ConfigError(`its format is none of ${FORMATS.join(", ")}${advice}`);
+  throw new ConfigError(`its format is not one of ${FORMATS.join(", ")}${advice}`);
 }
 function passwordProblem(settings, key) {
   return `${settings.nameOf(key)} is ${settings.get(key) === null ? "missing" : "wrong"}`;
@@ -2150,7 +2150,7 @@ function filledOptions({ section, options }, kafkaOpts) {
   const fill = (option, text) => {
     const refuse = (problem) => {
       throw new ConfigError(
-        `KAFKA_OPTS: ${option} in the section ${section} of the JAAS file has a placeholder \${NAME} ${problem}. Add -DNAME=VALUE to KAFKA_OPTS. If it is no placeholder, write \${dollar} for its $, and add -Ddollar=$`
+        `KAFKA_OPTS: ${option} in the section ${section} of the JAAS file has a placeholder \${NAME} ${problem}. Add -DNAME=VALUE to KAFKA_OPTS. If it is not a placeholder, write \${dollar} for its $, and add -Ddollar=$`
       );
     };
     const value = text.replaceAll(PLACEHOLDER, (all, name) => {
@@ -4029,7 +4029,7 @@ function readByte(cursor2) {
 function copyLiteral(cursor2, size) {
   const { source, position, target, written } = cursor2;
   if (size > cursor2.end - position)
-    throw damaged(cursor2, `has a literal of ${size} bytes that it does not hold`);
+    throw damaged(cursor2, `has a literal of ${size} bytes that runs past its end`);
   if (size > target.length - written) throw cursor2.tooMuch();
   if (size > 24) source.copy(target, written, position, position + size);
   else for (let index = 0; index < size; index++) target[written + index] = source[position + index];
@@ -4300,12 +4300,13 @@ function* outputBound(bytes, header) {
   return bound;
 }
 function readHeader(bytes) {
-  if (bytes.length < HEADER.length || bytes.readUInt32LE(0) !== MAGIC2) throw corrupt("does not begin as one");
+  if (bytes.length < HEADER.length || bytes.readUInt32LE(0) !== MAGIC2)
+    throw corrupt("does not begin with the magic number");
   const flags = bytes[4];
   if ((flags & VERSION_MASK) !== VERSION) throw corrupt(`has the version ${flags >>> 6}; only 1 exists`);
   if ((flags & DICTIONARY) !== 0) throw corrupt("needs a dictionary");
   const code = bytes[5] >>> 4 & 7;
-  if (code < 4) throw corrupt(`has the block size ${code}; there are 4 to 7`);
+  if (code < 4) throw corrupt(`has the block size ${code}; valid sizes are 4 to 7`);
   return {
     hasBlockChecksums: (flags & BLOCK_CHECKSUMS) !== 0,
     maxBlockBytes: 1 << 2 * code + 8,
@@ -4450,7 +4451,7 @@ function* decodeSnappy(bytes, maxBytes) {
   }
   if (size > maxBytes) throw new OutputBoundError(maxBytes);
   let announced = 0;
-  const tooMuch = () => corrupt2(`becomes more than the ${announced} bytes that it announces`);
+  const tooMuch = () => corrupt2(`expands to more than the ${announced} bytes that it declares`);
   const target = Buffer.allocUnsafe(size);
   const cursor2 = {
     source: bytes,
@@ -4512,7 +4513,7 @@ function readBlock(bytes, start, end) {
     if (byte >= 128) continue;
     const elementBytes = end - position;
     if (outputBytes > elementBytes * MAX_EXPANSION) {
-      throw corrupt2(`announces ${outputBytes} bytes, more than ${elementBytes} can become`);
+      throw corrupt2(`declares ${outputBytes} bytes, more than ${elementBytes} can expand to`);
     }
     return { start: position, end, outputBytes };
   }
@@ -5099,7 +5100,7 @@ var RecordCursor = class {
     const size = this.#skims ? this.remainingBytes : length;
     this.bodyStart = this.#position;
     this.end = this.#position + size;
-    if (size < 0 || this.end > this.bytes.length) this.#fail(`has ${size} bytes, more than there are`);
+    if (size < 0 || this.end > this.bytes.length) this.#fail(`has ${size} bytes, more than are left`);
     this.#position += 1;
     this.timestampDelta = this.#varint();
     this.timestampEnd = this.#position;

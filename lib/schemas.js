@@ -7288,7 +7288,7 @@ async function readStore(bytes, settings, kind) {
   if (text.includes("-----BEGIN ")) return readPem(text);
   const type2 = settings.get(KEYS[kind].type) ?? "JKS";
   const advice = FORMATS.includes(type2.toUpperCase()) ? "" : `; convert it from ${type2} with keytool -importkeystore -deststoretype PKCS12`;
-  throw new import_config_error3.ConfigError(`its format is none of ${FORMATS.join(", ")}${advice}`);
+  throw new import_config_error3.ConfigError(`its format is not one of ${FORMATS.join(", ")}${advice}`);
 }
 function passwordProblem(settings, key) {
   return `${settings.nameOf(key)} is ${settings.get(key) === null ? "missing" : "wrong"}`;
@@ -7517,7 +7517,7 @@ function filledOptions({ section, options }, kafkaOpts) {
   const fill = (option, text) => {
     const refuse2 = (problem) => {
       throw new import_config_error5.ConfigError(
-        `KAFKA_OPTS: ${option} in the section ${section} of the JAAS file has a placeholder \${NAME} ${problem}. Add -DNAME=VALUE to KAFKA_OPTS. If it is no placeholder, write \${dollar} for its $, and add -Ddollar=$`
+        `KAFKA_OPTS: ${option} in the section ${section} of the JAAS file has a placeholder \${NAME} ${problem}. Add -DNAME=VALUE to KAFKA_OPTS. If it is not a placeholder, write \${dollar} for its $, and add -Ddollar=$`
       );
     };
     const value = text.replaceAll(PLACEHOLDER, (all, name) => {

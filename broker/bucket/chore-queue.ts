@@ -113,7 +113,7 @@ export class ChoreQueue {
     standing.retryAtMs = nowMs + Math.min(PAUSE_MS.first * 2 ** standing.failures, PAUSE_MS.longest)
     standing.failures += 1
     const level = standing.failures === FAILURES_UNTIL_PROBLEM ? 'warn' : 'debug'
-    this.#logger[level]({ of: name, reason: error.message }, 'the backup fails; it is tried again')
+    this.#logger[level]({ of: name, reason: error.message }, 'the backup failed, and will be retried')
     if (standing.failures < FAILURES_UNTIL_PROBLEM) return
     standing.problem = { reason: `${name}: ${error.message}`, sinceMs: standing.problem?.sinceMs ?? nowMs }
   }

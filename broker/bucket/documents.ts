@@ -59,11 +59,11 @@ function contentOf(text: string): Fields {
 
 export function count(value: unknown, what: string): number {
   if (Number.isSafeInteger(value) && (value as number) >= 0) return value as number
-  throw new Error(`${what} is not a whole number from 0 on`)
+  throw new Error(`${what} is not a whole number of 0 or more`)
 }
 
 /** For text that becomes part of a key or a path. */
 export function matching(value: unknown, pattern: RegExp, what: string): string {
   if (typeof value === 'string' && pattern.test(value)) return value
-  throw new Error(`${what} has a wrong form`)
+  throw new Error(`${what} has an invalid format`)
 }

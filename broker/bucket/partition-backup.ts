@@ -366,7 +366,7 @@ export class PartitionBackup implements Chore {
     if (setAside.length < wanted.length)
       logger.warn(
         { limit: MAX_SET_ASIDE },
-        'too many segments are set aside, so the oldest lose their grace; choose a longer interval, or a larger segment.bytes',
+        'too many segments are set aside, so the oldest lose their grace period; choose a longer interval, or a larger segment.bytes',
       )
     return setAside.length === next.setAside.length ? next : { ...next, setAside }
   }

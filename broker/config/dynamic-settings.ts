@@ -88,7 +88,7 @@ function locationProblem(config: Config, name: string, file: string): string | u
     return 'server.properties names no such file: set it there and restart'
   if (file === original) return undefined
   if (listener === config.interBrokerListener)
-    return `the inter-broker listener takes no other file: replace ${original}, and the broker reads it again`
+    return `the inter-broker listener cannot switch to another file: replace ${original}, and the broker reads it again`
   const folder = path.dirname(original)
   return path.dirname(file) === folder ? undefined : `the file must be in ${folder}`
 }

@@ -63,7 +63,7 @@ export const GROUP_KEYS = {
     broker: 'group.share.delivery.count.limit',
     minKey: 'group.share.min.delivery.count.limit',
     maxKey: 'group.share.max.delivery.count.limit',
-    doc: 'How often a share group gets a record at most. After that, the record becomes a dead letter or is discarded.',
+    doc: 'Maximum number of times that a record is delivered to a share group. After that, the record becomes a dead letter or is discarded.',
   },
   'share.partition.max.record.locks': {
     type: 'int',
@@ -195,8 +195,8 @@ export function checkGroupSettings(config: Config, settings: ReadonlyMap<string,
   for (const [key, text] of settings) {
     if (!isGroupKey(key)) {
       const near = nearestKey(key, Object.keys(GROUP_KEYS))
-      const hint = near === undefined ? '' : `; is ${near} meant?`
-      throw new KafkaError('INVALID_CONFIG', `${key} is not a setting of groups${hint}`)
+      const hint = near === undefined ? '' : `; did you mean ${near}?`
+      throw new KafkaError('INVALID_CONFIG', `${key} is not a group setting${hint}`)
     }
     const row: GroupKeyRow = GROUP_KEYS[key]
     const problem = problemOf(row, text)

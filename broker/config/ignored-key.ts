@@ -8,5 +8,5 @@ export function whyIgnored(key: string): string {
   const reason = whyWithoutEffect(key)
   if (reason !== undefined) return `has no effect: ${reason}`
   const near = nearestKey(key, Object.keys(BROKER_KEYS))
-  return near === undefined ? 'is not a key that this broker knows' : `is unknown; is ${near} meant?`
+  return near === undefined ? 'is not a key that this broker knows' : `is unknown; did you mean ${near}?`
 }

@@ -101,7 +101,7 @@ function checkPorts(bound: readonly Address[]): void {
   for (const [index, { name, host, port }] of bound.entries()) {
     const other = bound.slice(0, index).find((earlier) => earlier.port === port && earlier.host === host)
     if (port !== 0 && other !== undefined) {
-      throw new ConfigError(`listeners: ${other.name} and ${name} both want port ${port}`)
+      throw new ConfigError(`listeners: ${other.name} and ${name} both use port ${port}`)
     }
   }
 }
@@ -109,7 +109,7 @@ function checkPorts(bound: readonly Address[]): void {
 function checkAdvertised(bound: readonly Address[], advertised: readonly Address[]): void {
   const stranger = advertised.find((one) => bound.every(({ name }) => name !== one.name))
   if (stranger !== undefined)
-    throw new ConfigError(`advertised.listeners: ${stranger.name} is no listener; ${known(bound)}`)
+    throw new ConfigError(`advertised.listeners: ${stranger.name} is not a defined listener; ${known(bound)}`)
 }
 
 /** The listener for connections between brokers. The default is named like their protocol, or else is the first. */
@@ -118,7 +118,7 @@ function interBrokerName(bound: readonly Address[], settings: ListenerSettings):
   const found = nameAmong(bound, given ?? settings.interBrokerProtocol)
   if (found !== undefined) return found
   if (given === null) return bound[0]!.name
-  throw new ConfigError(`inter.broker.listener.name: ${given} is no listener; ${known(bound)}`)
+  throw new ConfigError(`inter.broker.listener.name: ${given} is not a defined listener; ${known(bound)}`)
 }
 
 function formerNames(bound: readonly Address[], pairs: readonly string[]): Map<string, string> {
@@ -127,7 +127,7 @@ function formerNames(bound: readonly Address[], pairs: readonly string[]): Map<s
       const [given, former] = pair.split(':') as [string, string]
       const name = nameAmong(bound, given)
       if (name === undefined)
-        throw new ConfigError(`listener.former.names: ${given} is no listener; ${known(bound)}`)
+        throw new ConfigError(`listener.former.names: ${given} is not a defined listener; ${known(bound)}`)
       return [name, former]
     }),
   )

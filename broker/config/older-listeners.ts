@@ -29,7 +29,7 @@ export function takeOlderListener(given: Map<string, Given>): string[] {
   const { place } = older[0]!
   for (const [key, value] of instead) given.set(key, { key, value, place })
   const newer = Array.from(instead, ([key, value]) => `${key}=${value}`).join(' and ')
-  return older.map((one) => `${one.place}: ${one.key} is an older key, which still counts; write ${newer}`)
+  return older.map((one) => `${one.place}: ${one.key} is an older key, which still works; write ${newer}`)
 }
 
 function address(host: string, port: string): string {

@@ -17,7 +17,7 @@ const TABLE: readonly KeysWithoutEffect[] = [
     keys: ['zookeeper.connect'],
   },
   {
-    why: 'there is no ZooKeeper: quorum.connect.timeout.ms and quorum.session.timeout.ms are what waits for the metadata quorum',
+    why: 'there is no ZooKeeper: quorum.connect.timeout.ms and quorum.session.timeout.ms are the timeouts for the metadata quorum',
     keys: ['zookeeper.'],
   },
   {
@@ -41,11 +41,11 @@ const TABLE: readonly KeysWithoutEffect[] = [
     keys: ['early.start.listeners', 'control.plane.listener.name', 'sasl.mechanism.controller.protocol'],
   },
   {
-    why: 'listeners and advertised.listeners say it; only where listeners is not given do these count',
+    why: 'use listeners and advertised.listeners; these keys apply only if listeners is not set',
     keys: ['host.name', 'port', 'advertised.host.name', 'advertised.port'],
   },
   {
-    why: 'a broker is known for as long as its session with the metadata quorum: see quorum.session.timeout.ms',
+    why: 'a broker stays registered as long as its session with the metadata quorum lasts: see quorum.session.timeout.ms',
     keys: ['broker.heartbeat.interval.ms', 'broker.session.timeout.ms'],
   },
   {
@@ -60,19 +60,19 @@ const TABLE: readonly KeysWithoutEffect[] = [
     ],
   },
   {
-    why: 'log directories are recovered side by side without threads',
+    why: 'log directories are recovered concurrently, without a thread pool',
     keys: ['num.recovery.threads.per.data.dir'],
   },
   {
-    why: 'one stream of fetches to each leader carries all of its partitions, and one thread appends what it brings',
+    why: 'one stream of fetches to each leader carries all of its partitions, and one thread appends the fetched records',
     keys: ['num.replica.fetchers'],
   },
   {
-    why: 'copying between log directories takes no threads',
+    why: 'copying between log directories needs no thread pool',
     keys: ['num.replica.alter.log.dirs.threads'],
   },
   {
-    why: 'the controller elects when brokers come and go, without looking in between',
+    why: 'the controller elects leaders when brokers join or leave, not at an interval',
     keys: ['unclean.leader.election.interval.ms'],
   },
   {
@@ -80,7 +80,7 @@ const TABLE: readonly KeysWithoutEffect[] = [
     keys: ['socket.send.buffer.bytes', 'socket.receive.buffer.bytes', 'replica.socket.receive.buffer.bytes'],
   },
   {
-    why: 'each connection has one request in process; queued.max.request.bytes bounds them all',
+    why: 'each connection has one request in progress; queued.max.request.bytes bounds them all',
     keys: ['queued.max.requests'],
   },
   {
@@ -93,7 +93,7 @@ const TABLE: readonly KeysWithoutEffect[] = [
     ],
   },
   {
-    why: 'a request that waits is forgotten as soon as it is answered',
+    why: 'a delayed request is purged as soon as it is answered',
     keys: [
       'fetch.purgatory.purge.interval.requests',
       'producer.purgatory.purge.interval.requests',
@@ -101,7 +101,7 @@ const TABLE: readonly KeysWithoutEffect[] = [
     ],
   },
   {
-    why: 'classes of Java cannot be loaded here',
+    why: 'this broker cannot load Java classes',
     keys: [
       'alter.config.policy.class.name',
       'create.topic.policy.class.name',
@@ -115,7 +115,7 @@ const TABLE: readonly KeysWithoutEffect[] = [
     ],
   },
   {
-    why: 'values of server.properties alone may be kept elsewhere: its providers are those of Apache Kafka for variables, files and folders',
+    why: 'config providers work only in server.properties, and only those of Apache Kafka for environment variables, files and directories',
     keys: ['config.providers', 'config.providers.'],
   },
   {
@@ -149,7 +149,7 @@ const TABLE: readonly KeysWithoutEffect[] = [
     ],
   },
   {
-    why: 'OpenSSL does the work of TLS, and ssl.enabled.protocols chooses the versions',
+    why: 'OpenSSL provides TLS, and ssl.enabled.protocols chooses the versions',
     keys: [
       'ssl.protocol',
       'ssl.provider',
@@ -159,7 +159,7 @@ const TABLE: readonly KeysWithoutEffect[] = [
     ],
   },
   {
-    why: 'a new certificate may always have other names than the old one',
+    why: 'a new certificate may always have different names from the old one',
     keys: ['ssl.allow.dn.changes', 'ssl.allow.san.changes'],
   },
   { why: 'there is no Kerberos (GSSAPI)', keys: ['sasl.kerberos.'] },
@@ -191,7 +191,7 @@ const TABLE: readonly KeysWithoutEffect[] = [
     keys: ['listener.name.'],
   },
   {
-    why: 'transactions end in one phase: the protocol of two is not finished in Apache Kafka either (KIP-939)',
+    why: 'two-phase commit is not supported, and is not finished in Apache Kafka either (KIP-939)',
     keys: ['transaction.two.phase.commit.enable'],
   },
   {
@@ -199,12 +199,12 @@ const TABLE: readonly KeysWithoutEffect[] = [
     keys: ['group.coordinator.rebalance.protocols', 'group.coordinator.new.enable'],
   },
   {
-    why: 'share groups keep their state in __consumer_offsets and have one assignor, so only the keys under "Share groups" count',
+    why: 'share groups keep their state in __consumer_offsets and have one assignor, so only the keys under "Share groups" apply',
     keys: ['group.share.', 'share.'],
   },
   { why: 'there are no Streams groups', keys: ['group.streams.'] },
   {
-    why: 'the state of groups is written as it comes',
+    why: 'group state is written at once, without lingering',
     keys: [
       'group.coordinator.append.linger.ms',
       'group.coordinator.cached.buffer.max.bytes',
@@ -218,7 +218,7 @@ const TABLE: readonly KeysWithoutEffect[] = [
   },
   { why: 'new partitions go to every log directory', keys: ['cordoned.log.dirs'] },
   {
-    why: 'what a broker serves does not depend on a version that is set',
+    why: 'the protocol and the record format do not depend on a configured version',
     keys: [
       'inter.broker.protocol.version',
       'log.message.format.version',

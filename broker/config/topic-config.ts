@@ -72,8 +72,8 @@ export function checkTopicConfigs(overrides: Iterable<readonly [string, string |
       if (problem !== undefined) throw new KafkaError('INVALID_CONFIG', `${key}=${text}: ${problem}`)
     } else {
       const near = nearestKey(key, Object.keys(TOPIC_KEYS))
-      const hint = near === undefined ? '' : `; is ${near} meant?`
-      throw new KafkaError('INVALID_CONFIG', `${key} is not a setting of topics${hint}`)
+      const hint = near === undefined ? '' : `; did you mean ${near}?`
+      throw new KafkaError('INVALID_CONFIG', `${key} is not a topic setting${hint}`)
     }
   }
 }

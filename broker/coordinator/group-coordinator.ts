@@ -264,7 +264,7 @@ export class GroupCoordinator {
     const retentionMs = this.#options.config.get('offsets.retention.minutes') * MINUTE_MS
     for (const shard of this.#shards.owners()) {
       await shard.expire(retentionMs, this.#options.clock.timeOfDay().surelyMs).catch((error: unknown) => {
-        this.#logger.warn({ err: error }, 'offsets whose retention is over could not be removed')
+        this.#logger.warn({ err: error }, 'expired offsets could not be removed')
       })
     }
   }

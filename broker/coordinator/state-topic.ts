@@ -128,7 +128,7 @@ export class StateTopic<Owner extends StateOwner> {
     if (term?.partition.isCutOff === true) {
       throw new KafkaError(
         'NOT_COORDINATOR',
-        `this broker reaches neither the metadata quorum nor another replica of ${topic}-${index}, and another may lead it by now`,
+        `this broker reaches neither the metadata quorum nor another replica of ${topic}-${index}, and another broker may be its leader now`,
       )
     }
     if (term?.loaded === true) return term.owner

@@ -162,7 +162,7 @@ export class TransactionCoordinator {
     if (metadata !== undefined) return metadata
     throw new KafkaError(
       'TRANSACTIONAL_ID_NOT_FOUND',
-      `nobody uses the transactional id "${transactionalId}"`,
+      `the transactional id "${transactionalId}" is not in use`,
     )
   }
 
@@ -217,7 +217,7 @@ export class TransactionCoordinator {
     try {
       for (const shard of this.#shards.owners()) await action(shard)
     } catch (error) {
-      this.#options.logger.error({ err: error }, 'transactions could not be looked through')
+      this.#options.logger.error({ err: error }, 'the periodic check of transactions failed')
     }
   }
 }

@@ -90,7 +90,7 @@ export class Encryption {
     this.#unsubscribe()
     this.#stopChecks?.()
     this.watch.close()
-    this.#stop.abort(new Error('the broker stops'))
+    this.#stop.abort(new Error('the broker is stopping'))
   }
 
   /** Rejects with INVALID_CONFIG if `settings` give the topic a master key that cannot be used. */

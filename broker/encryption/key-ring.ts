@@ -51,7 +51,7 @@ export class KeyRing {
     this.setting = new KeptSetting(topicId, this.stored, options.metadata, options.logger)
     this.#beginning = new KeyErrand('get a data key for new records', options.clock, options.logger)
     this.#renewal = new KeyErrand(
-      'replace the data key, so the present one goes on',
+      'replace the data key, so the current one stays in use',
       options.clock,
       options.logger,
     )

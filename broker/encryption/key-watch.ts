@@ -88,7 +88,7 @@ export class KeyWatch {
     else {
       logger.error(
         { missing },
-        'the broker cannot use a master key. Do not restart it: data keys in memory go on',
+        'the broker cannot use a master key. Do not restart it: the data keys in memory keep working',
       )
       this.#stopChecks = repeat(
         clock,

@@ -33,7 +33,7 @@ export class MasterKeys {
     const master = await this.#find(name)
     const wrapping = await master.wrap(secret, topicId)
     if ((await master.unwrap(wrapping, topicId)).equals(secret)) return wrapping
-    throw new Error('it unwraps another key than it has wrapped')
+    throw new Error('the key that it unwraps differs from the one that it wrapped')
   }
 
   /** Rejects like MasterKey. */

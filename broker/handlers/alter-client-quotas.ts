@@ -103,7 +103,7 @@ function knownEntity(names: ReadonlyMap<string, string | null>): QuotaEntity {
   const ip = entity.get('ip')
   if (ip !== undefined && entity.size > 1)
     throw invalid('an ip cannot be combined with a user or a client-id')
-  if (typeof ip === 'string' && isIP(ip) === 0) throw invalid(`"${ip}" is no IP address`)
+  if (typeof ip === 'string' && isIP(ip) === 0) throw invalid(`"${ip}" is not a valid IP address`)
   return entity
 }
 

@@ -64,7 +64,7 @@ async function growTopic(
         return { name, errorCode: 0 }
       }
     }
-    throw new KafkaError('REQUEST_TIMED_OUT', `topic "${name}" was changed by others meanwhile; try again`)
+    throw new KafkaError('REQUEST_TIMED_OUT', `topic "${name}" was changed concurrently; try again`)
   } catch (error) {
     const { code, detail } = toKafkaError(error, context.logger, { topic: name })
     return { name, errorCode: code, errorMessage: detail ?? null }
@@ -83,13 +83,13 @@ function additionOf(
   if (more <= 0) {
     throw new KafkaError(
       'INVALID_PARTITIONS',
-      `topic "${name}" has ${present} partitions: ${count} would ${more === 0 ? 'change nothing' : 'be fewer'}, and partitions cannot be taken away`,
+      `topic "${name}" has ${present} partitions: ${count} would ${more === 0 ? 'change nothing' : 'be fewer'}, and partitions cannot be removed`,
     )
   }
   if (isInternalTopic(name)) {
     throw new KafkaError(
       'INVALID_PARTITIONS',
-      `the brokers find what is theirs in "${name}" by its number of partitions, which must not change`,
+      `"${name}" is an internal topic, and its number of partitions must not change`,
     )
   }
   mustBeUnguarded(context.config, name, image.configs, 'more partitions')

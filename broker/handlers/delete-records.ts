@@ -36,7 +36,10 @@ function deleteOf(
       demand(context, 'delete', 'Topic', topic)
       const partition = context.replicas.leader(topic, partitionIndex)
       if (isInternalTopic(topic)) {
-        throw new KafkaError('INVALID_TOPIC_EXCEPTION', `${topic} is the brokers' own: its records stay`)
+        throw new KafkaError(
+          'INVALID_TOPIC_EXCEPTION',
+          `${topic} is an internal topic: its records cannot be deleted`,
+        )
       }
       return {
         partitionIndex,

@@ -76,7 +76,8 @@ function nameOf({ entityType, matchType, match }: Component): string | null | un
       `${entityType}: there is no match type ${matchType}; 0 is by name, 1 the default, 2 anything`,
     )
   }
-  if (match !== null) throw invalid(`${entityType}: match type ${matchType} goes without the name "${match}"`)
+  if (match !== null)
+    throw invalid(`${entityType}: match type ${matchType} does not allow the name "${match}"`)
   return matchType === DEFAULT ? null : undefined
 }
 

@@ -63,7 +63,7 @@ function valueAfter(
   if (row?.type !== 'list') {
     throw new KafkaError(
       'INVALID_CONFIG',
-      `${name} is no list, to which something could be added or taken away`,
+      `${name} is not a list, so values cannot be appended or subtracted`,
     )
   }
   const before = elements(current.get(name) ?? formatValue(row.default, row.type) ?? '')

@@ -162,7 +162,10 @@ function describeByName(name: string | null, request: Request, context: RequestC
 
 function describeById(topicId: string, request: Request, context: RequestContext): TopicResponse {
   if (context.apiVersion < FIRST_VERSION_BY_ID) {
-    throw new KafkaError('INVALID_REQUEST', `topic ids are looked up from version ${FIRST_VERSION_BY_ID} on`)
+    throw new KafkaError(
+      'INVALID_REQUEST',
+      `looking up topics by id needs version ${FIRST_VERSION_BY_ID} or later`,
+    )
   }
   const { image } = context.metadata
   const topic = image.topics.get(image.topicNames.get(topicId) ?? '')

@@ -31,7 +31,7 @@ export async function alterValues(
     if (attempt === ATTEMPTS) {
       throw new KafkaError(
         'REQUEST_TIMED_OUT',
-        `${changes[0].key} was changed by others ${ATTEMPTS} times meanwhile; try again`,
+        `${changes[0].key} was changed concurrently ${ATTEMPTS} times; try again`,
       )
     }
     await reach(metadata, revision + 1)

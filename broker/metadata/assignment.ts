@@ -40,7 +40,7 @@ export function assignReplicas(
     const what = circle.length === brokers.length ? 'brokers' : 'nodes'
     throw new KafkaError(
       'INVALID_REPLICATION_FACTOR',
-      `replication factor ${replicationFactor}: between 1 and the ${circle.length} ${what} that are alive`,
+      `replication factor ${replicationFactor}: must be between 1 and the ${circle.length} ${what} that are alive`,
     )
   }
   const racks = new Set(circle.map(({ rack }) => rack)).size

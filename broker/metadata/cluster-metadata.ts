@@ -287,7 +287,7 @@ export class ClusterMetadata {
     if (result === undefined) throw exists()
     const topic = await this.#whenWritten(name, result)
     if (topic !== undefined) return topic
-    throw new StoreUnavailableError(`topic "${name}" was created, but did not show`)
+    throw new StoreUnavailableError(`topic "${name}" was created, but is not in the metadata yet`)
   }
 
   /** What a deleted topic of this name has left. */
@@ -362,9 +362,7 @@ export class ClusterMetadata {
         now?.revision === topic.revision && now.unreadableAt === topic.unreadableAt
       await this.waitFor(({ topics }) => !isAsBefore(topics.get(name)), CATCH_UP_MS)
     }
-    throw new StoreUnavailableError(
-      `topic "${name}" was changed by others ${DELETION_ATTEMPTS} times meanwhile`,
-    )
+    throw new StoreUnavailableError(`topic "${name}" was changed concurrently ${DELETION_ATTEMPTS} times`)
   }
 
   /**
@@ -390,7 +388,9 @@ export class ClusterMetadata {
       const entry = this.entry(key)
       const last = this.#lastProducerIdInTree()
       if (entry !== undefined && last < 0)
-        throw new StoreUnavailableError(`${key} cannot be read: which producer ids are taken is not known`)
+        throw new StoreUnavailableError(
+          `${key} cannot be read: the broker cannot tell which producer ids are in use`,
+        )
       const first = Math.max(last, this.#lastProducerId) + 1
       const block = {
         brokerId: this.#registration?.brokerId ?? -1,

@@ -14,7 +14,7 @@ export function decodeConfigs(text: string): ReadonlyMap<string, string> {
       if (typeof value === 'string') return [key, value]
       // People write numbers and booleans without quotes.
       if (typeof value === 'number' || typeof value === 'boolean') return [key, String(value)]
-      throw new Error(`${key} is not text`)
+      throw new Error(`${key} is not a string`)
     }),
   )
 }
@@ -47,6 +47,6 @@ export function integer(value: unknown, what: string): number {
 }
 
 export function string(value: unknown, what: string): string {
-  if (typeof value !== 'string') throw new Error(`${what} is not text`)
+  if (typeof value !== 'string') throw new Error(`${what} is not a string`)
   return value
 }

@@ -36,7 +36,7 @@ export function parseQuorumConnect(text: string): { members: string[]; chroot: s
   const problem = problemOf(members) ?? problemOfChroot(chroot)
   if (problem !== undefined)
     throw new Error(
-      `quorum.connect=${text}: ${problem}. Expected host:port,host:port,host:port with an optional /chroot behind the ` +
+      `quorum.connect=${text}: ${problem}. Expected host:port,host:port,host:port with an optional /chroot after the ` +
         'last one, or embedded:/path/to/metadata.db',
     )
   return { members, chroot }
@@ -49,11 +49,11 @@ function problemOf(members: readonly string[]): string | undefined {
   })
   if (wrong !== undefined) return `"${wrong}" is wrong`
   const twice = members.find((member, at) => members.indexOf(member) !== at)
-  return twice === undefined ? undefined : `"${twice}" stands there twice`
+  return twice === undefined ? undefined : `"${twice}" is listed twice`
 }
 
 function problemOfChroot(chroot: string): string | undefined {
-  if (!/^(\/[^/\s,:]+)*$/.test(chroot)) return `the chroot "${chroot}" is wrong`
+  if (!/^(\/[^/\s,:]+)*$/.test(chroot)) return `the chroot "${chroot}" is not valid`
   // With such a chroot, a cluster would keep its keys among those of another cluster above it.
   const taken = chroot.split('/').find((name) => TREE_ROOTS.includes(name))
   return taken === undefined

@@ -123,7 +123,7 @@ export const BROKER_SETTINGS = settings(
 export const GROUP_SETTINGS = settings(
   (key) => (isGroupKey(key) ? GROUP_KEYS[key] : undefined),
   {},
-  'only those settings of the group count that can be read',
+  'only the readable settings of the group apply',
 )
 
 const SETTINGS: Partial<Record<keys.KeyMeaning['kind'], ValueKind<Settings>>> = {
@@ -144,7 +144,7 @@ export function checkSettings(key: string, given: Settings): void {
     const { message } = error as Error
     throw new KafkaError(
       'INVALID_CONFIG',
-      `${message}. Nothing under ${key} counts until that is set right, too`,
+      `${message}. Everything under ${key} is ignored too, until that is corrected`,
     )
   }
 }
@@ -162,7 +162,7 @@ export function quotaOf(entity: QuotaEntity): ValueKind<ClientQuota> {
       return quota(given)
     },
     unknown: (text) => quota(settingsIn(text)),
-    meanwhile: 'only those limits count that can be read',
+    meanwhile: 'only the readable limits apply',
     isSecret: entity.has('user'),
   }
 }
@@ -203,5 +203,5 @@ function settingsIn(text: string): Settings {
 }
 
 function single<T>(decode: (text: string) => T): ValueKind<T | undefined> {
-  return { decode, unknown: () => undefined, meanwhile: 'the cluster counts as having none' }
+  return { decode, unknown: () => undefined, meanwhile: 'the cluster is treated as having none' }
 }

@@ -72,7 +72,7 @@ export function reassign(
   if (expected.stateRevision === 0) {
     throw new KafkaError(
       'LEADER_NOT_AVAILABLE',
-      `${nameOf(topic, expected)} is only being created; try again`,
+      `${nameOf(topic, expected)} is still being created; try again`,
     )
   }
   if (topic.unreadableAt !== undefined) throw cannotChange(topicKey(topic.name))

@@ -85,9 +85,9 @@ export function decodeSnapshot(text: string): MetadataSnapshot {
   const [head = '', body = ''] = text.split('\n', 2)
   const { format, version, sha256 } = parse(head, 'its first line')
   if (format !== FORMAT)
-    throw new BadSnapshotError('it is no snapshot of metadata: its first line does not say so')
+    throw new BadSnapshotError('it is not a metadata snapshot: its first line is not a snapshot header')
   if (version !== VERSION)
-    throw new BadSnapshotError(`it has version ${String(version)}; ${VERSION} is the one known`)
+    throw new BadSnapshotError(`it has version ${String(version)}; the only supported version is ${VERSION}`)
   if (sha256 !== sha256Of(body))
     throw new BadSnapshotError('it is damaged: its content does not have the SHA-256 in its first line')
   return parse(body, 'its second line') as unknown as MetadataSnapshot

@@ -423,7 +423,7 @@ export class Connection {
 
   #refuse(error: unknown): void {
     if (error instanceof MalformedFrameError) {
-      this.#tell('warn', { reason: error.message }, 'connection closed: not a request that can be read')
+      this.#tell('warn', { reason: error.message }, 'connection closed: the request cannot be parsed')
     } else if (error instanceof KafkaError) {
       this.#tell('warn', { reason: error.message }, 'connection closed: its answer cannot be completed')
     } else if (!this.#gone.signal.aborted) {

@@ -7,8 +7,7 @@ export class ListenError extends Error {
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'the port is taken by another process',
-  EADDRNOTAVAIL:
-    'this machine has no such address; an address that others see it by belongs into advertised.listeners',
+  EADDRNOTAVAIL: 'this machine has no such address; an external address belongs in advertised.listeners',
   ENOTFOUND: 'the host name cannot be resolved',
   EACCES: 'a port below 1024 needs a privilege that this process does not have',
 }

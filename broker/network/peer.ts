@@ -181,7 +181,8 @@ export class Peer {
     api.request.encode(version, request, writer)
     const decode = (reader: ByteReader): unknown => {
       const answered = decodeResponseHeader(api, version, reader)
-      if (answered !== correlationId) throw new Error(`answer ${answered} where ${correlationId} was due`)
+      if (answered !== correlationId)
+        throw new Error(`received response ${answered}, but expected ${correlationId}`)
       return api.response.decode(version, reader)
     }
     this.#inFlight.push({ correlationId, decode, ...settle })
@@ -194,7 +195,7 @@ export class Peer {
     try {
       for (const frame of frames.push(chunk)) {
         const due = this.#inFlight.shift()
-        if (due === undefined) throw new Error('an answer to nothing')
+        if (due === undefined) throw new Error('a response without a request')
         try {
           due.resolve(due.decode(new ByteReader(frame)))
         } catch (error) {

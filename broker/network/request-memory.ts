@@ -259,7 +259,7 @@ export class RequestMemory {
   #checkRates(): void {
     const reading = [...this.#small.reading, ...this.#large.reading]
     const tooSlow = reading.filter((account) => this.#isTooSlow(account))
-    for (const { user } of tooSlow) user.evict('its request comes too slowly')
+    for (const { user } of tooSlow) user.evict('its request arrives too slowly')
     this.#checksRates = false
     if (this.#small.reading.size + this.#large.reading.size > 0) this.#checkRatesInASecond()
   }
@@ -291,7 +291,7 @@ export class RequestMemory {
     for (const [account, { sinceMs }] of this.#answers) {
       if (this.answerBytes <= this.#budgetBytes || sinceMs > staleBeforeMs) break
       this.dropAnswer(account)
-      account.user.evict('it does not read its answer, and answers that are not read take up too much')
+      account.user.evict('it does not read its response, and unread responses use too much memory')
     }
     this.#cancelAnswerCheck?.()
     const isTooMuch = this.answerBytes > this.#budgetBytes

@@ -128,7 +128,7 @@ export class Acknowledgements {
   cutOff(): KafkaError {
     return notLeader(
       this.#partition,
-      `broker ${this.#options.brokerId} reaches neither the metadata quorum nor another replica, and another may lead by now`,
+      `broker ${this.#options.brokerId} reaches neither the metadata quorum nor another replica, and another broker may be the leader now`,
     )
   }
 

@@ -702,13 +702,13 @@ function deletionEnd(partition: DeletablePartition, offset: number): number {
   if (policies.includes('compact') && !policies.includes('delete')) {
     throw new KafkaError(
       'POLICY_VIOLATION',
-      `${topic} is compacted and nothing else: its cleanup.policy does not let records be deleted by offset`,
+      `${topic} is only compacted: its cleanup.policy does not let records be deleted by offset`,
     )
   }
   if (offset === HIGH_WATERMARK) return highWatermark
   if (offset >= 0 && offset <= highWatermark) return offset
   throw new KafkaError(
     'OFFSET_OUT_OF_RANGE',
-    `${topic}-${index}: offset ${offset} is not one of 0 to ${highWatermark}, the high watermark`,
+    `${topic}-${index}: offset ${offset} is not between 0 and ${highWatermark}, the high watermark`,
   )
 }

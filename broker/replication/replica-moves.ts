@@ -90,7 +90,7 @@ export class ReplicaMoves {
     const { topic, index } = partition
     this.#options.logger.info(
       { topic, partition: index, target: found.directory.path },
-      'goes on moving the replica',
+      'resumes moving the replica',
     )
     this.#begin(partition)
   }
@@ -131,7 +131,7 @@ export class ReplicaMoves {
         if (await this.#advance(partition)) this.#partitions.delete(partition)
       } catch (error) {
         failures += 1
-        this.#options.logger.warn({ topic, partition: index, error }, 'cannot go on moving the replica yet')
+        this.#options.logger.warn({ topic, partition: index, error }, 'cannot resume moving the replica yet')
       }
     }
     return failures

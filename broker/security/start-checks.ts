@@ -26,7 +26,7 @@ export function checkSecuritySettings(config: Config): string[] {
   const authorizer = config.get('authorizer.class.name')
   if (authorizer !== '' && !AUTHORIZERS.includes(authorizer)) {
     throw new ConfigError(
-      `authorizer.class.name=${authorizer}: this broker cannot load classes of Java. To use ACLs, set ${AUTHORIZERS[0]}. ${WITHOUT_ACLS}`,
+      `authorizer.class.name=${authorizer}: this broker cannot load Java classes. To use ACLs, set ${AUTHORIZERS[0]}. ${WITHOUT_ACLS}`,
     )
   }
   // Another class may give users other names, and then ACLs would apply to the wrong users.
@@ -36,7 +36,7 @@ export function checkSecuritySettings(config: Config): string[] {
   )
   if (builder !== undefined && config.hasSecureListener)
     throw new ConfigError(
-      `${builder[0]}: this broker cannot load classes of Java; remove the line, and use ssl.principal.mapping.rules`,
+      `${builder[0]}: this broker cannot load Java classes; remove the line, and use ssl.principal.mapping.rules`,
     )
   return [...checkInterBroker(config), ...superUserMistakes(config), ...idleSettings(config)]
 }
@@ -100,7 +100,7 @@ function* idleSettings(config: Config): Generator<string> {
   for (const name of config.get('security.optional.listeners')) {
     const listener = nameAmong(listeners, name)
     if (listener === undefined || !config.mayBeOptional(listener))
-      yield `security.optional.listeners: ${name} is no listener for clients`
+      yield `security.optional.listeners: ${name} is not a client listener`
   }
 }
 
@@ -138,7 +138,7 @@ export async function checkBrokerRights({
       : 'add the principal of each broker to super.users'
   logger.error(
     { listener: listener.name, principal: `User:${user}`, advice },
-    'brokers cannot replicate: they lack the right ClusterAction',
+    'brokers cannot replicate: they lack the permission ClusterAction',
   )
 }
 

@@ -28,12 +28,14 @@ export function readCheckpoint(files: Files, path: string, fieldCount: number): 
   const lines = content.toString('utf8').split('\n')
   if (lines.at(-1) === '') lines.pop()
   if (lines[0] !== String(VERSION)) {
-    throw new CorruptCheckpointError(`${path}:1: version "${lines[0] ?? ''}"; ${VERSION} is the one known`)
+    throw new CorruptCheckpointError(
+      `${path}:1: version "${lines[0] ?? ''}"; the only supported version is ${VERSION}`,
+    )
   }
   const entries = lines.slice(2).map((line, index) => fieldsOf(line, fieldCount, `${path}:${index + 3}`))
   if (lines[1] !== String(entries.length)) {
     throw new CorruptCheckpointError(
-      `${path}:2: announces "${lines[1] ?? ''}" entries, ${entries.length} follow`,
+      `${path}:2: declares "${lines[1] ?? ''}" entries, ${entries.length} follow`,
     )
   }
   return entries

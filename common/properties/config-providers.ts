@@ -36,7 +36,7 @@ const REFERENCE = /\$\{([^}:]*):(?:([^}]*?):)?([^}]*?)\}/g
 const PROVIDERS = 'config.providers'
 /** Kafka takes such a value as it is. Then a forgotten provider would turn a reference into a password. */
 const IF_NO_REFERENCE =
-  'If this text is no reference, put the value into an environment variable, write ${env:VARIABLE}, and set ' +
+  'If this text is not a reference, put the value into an environment variable, write ${env:VARIABLE}, and set ' +
   'config.providers=env and config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider'
 /** A password may look like a reference by chance, so messages quote no part of the values of these keys. */
 const SECRET_KEY = /\.(password|secret|token|key|jaas\.config|certificates|certificate\.chain)$/
@@ -58,7 +58,7 @@ export function resolveReferences<Entry extends Resolvable>(
     const read = KINDS[providerClass.replace('org.apache.kafka.common.config.provider.', '')]
     if (read === undefined)
       throw new Error(
-        `${PROVIDERS}.${name}.class=${providerClass} is none of ${Object.keys(KINDS).join(', ')}`,
+        `${PROVIDERS}.${name}.class=${providerClass} is not one of ${Object.keys(KINDS).join(', ')}`,
       )
     const param = (key: string): string | undefined => own.get(`${PROVIDERS}.${name}.param.${key}`)?.value
     const value = read({ ...wanted, param, environment })

@@ -120,7 +120,7 @@ export class RecordCursor {
     const size = this.#skims ? this.remainingBytes : length
     this.bodyStart = this.#position
     this.end = this.#position + size
-    if (size < 0 || this.end > this.bytes.length) this.#fail(`has ${size} bytes, more than there are`)
+    if (size < 0 || this.end > this.bytes.length) this.#fail(`has ${size} bytes, more than are left`)
     this.#position += 1
     this.timestampDelta = this.#varint()
     this.timestampEnd = this.#position

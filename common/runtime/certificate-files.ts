@@ -94,6 +94,6 @@ function checked({ key, path }: CertificateFile, holds: string, create: () => Se
     return create()
   } catch (error) {
     const reason = (error as Error).message
-    throw new Error(`${key}=${path}: ${reason}; it is to be a PEM file with ${holds}`, { cause: error })
+    throw new Error(`${key}=${path}: ${reason}; it must be a PEM file with ${holds}`, { cause: error })
   }
 }

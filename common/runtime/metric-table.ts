@@ -38,7 +38,7 @@ export const METRICS = {
   },
   kafka_network_lasting_refusals: {
     type: 'gauge',
-    help: 'Number of cases in which clients have been refused again and again for a minute or more, by error. doctor names the clients.',
+    help: 'Number of cases in which clients have been refused repeatedly for a minute or more, by error. doctor names the clients.',
     labels: ['error'],
   },
   kafka_network_quota_rates: {
@@ -110,7 +110,7 @@ export const METRICS = {
   },
   kafka_storage_disk_stalled_seconds_total: {
     type: 'counter',
-    help: 'Time in which the disk of each log directory took no writes, in seconds. Only stalls of 2.5 s or more count.',
+    help: 'Time in which the disk of each log directory completed no writes, in seconds. Only stalls of 2.5 s or more count.',
     labels: ['directory'],
   },
   kafka_bucket_behind_seconds: {
@@ -146,7 +146,7 @@ export const METRICS = {
   },
   kafka_bucket_read_bytes_total: {
     type: 'counter',
-    help: 'Bytes of tiered records that were asked from the bucket.',
+    help: 'Bytes of tiered records that were requested from the bucket.',
   },
   kafka_bucket_failed_reads_total: {
     type: 'counter',

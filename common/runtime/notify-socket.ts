@@ -43,7 +43,7 @@ export async function openNotifySocket(name: string): Promise<Notify> {
 function addressOf(name: string): Buffer {
   const isAbstract = name.startsWith('@')
   if (!isAbstract && !name.startsWith('/'))
-    throw new Error(`NOTIFY_SOCKET is ${name}: neither a path nor @ and a name`)
+    throw new Error(`NOTIFY_SOCKET is ${name}: it must be a path or @NAME`)
   const text = Buffer.from(isAbstract ? `\0${name.slice(1)}` : `${name}\0`)
   if (text.length > MAX_PATH_BYTES + 1)
     throw new Error(`NOTIFY_SOCKET is longer than ${MAX_PATH_BYTES} bytes: ${name}`)

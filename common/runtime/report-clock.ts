@@ -10,13 +10,13 @@ const REPORTED_EVERY_MS = 3_600_000
 const PROBLEMS = {
   jumped:
     'the clock has jumped ahead, or the machine was off: records, committed offsets and transactional ids ' +
-    'are deleted as if it had not, until that is certain; set the clock right if it is wrong',
+    'are deleted as if it had not, until that is certain; correct the clock if it is wrong',
   ahead:
     'the clock is ahead of those of other brokers: records, committed offsets and transactional ids ' +
-    'are deleted by the time of the others; set the clock right',
+    'are deleted by the time of the others; correct the clock',
   behind:
     'the clock is behind those of other brokers: records, committed offsets and transactional ids ' +
-    'are deleted too late; set the clock right',
+    'are deleted too late; correct the clock',
 } as const
 
 export interface ClockReportOptions {

@@ -6,14 +6,14 @@ export const STATE_KINDS = {
     heapShare: 0.16,
     atLimit: 'the broker refuses new transactional ids of the clients that have the most',
     advice:
-      "let producers use their ids again (Flink's naming POOLING). Unused ids go after transactional.id.expiration.ms",
+      "make producers reuse their ids (Flink's naming POOLING). Unused ids expire after transactional.id.expiration.ms",
   },
   groups: {
     title: 'groups with their offsets',
     heapShare: 0.12,
     atLimit: 'the broker refuses new groups of the clients that have the most',
     advice:
-      'let consumers use their group ids again. Deleting unused groups (kafka-consumer-groups --delete) makes room at once, and removes their offsets',
+      'make consumers reuse their group ids. Deleting unused groups (kafka-consumer-groups --delete) makes room at once, and removes their offsets',
   },
   producer_ids: {
     title: 'producer ids in its partitions',

@@ -59,7 +59,7 @@ export function filledOptions({ section, options }: LoginModule, kafkaOpts: stri
     const refuse = (problem: string): never => {
       throw new ConfigError(
         `KAFKA_OPTS: ${option} in the section ${section} of the JAAS file has a placeholder \${NAME} ${problem}. ` +
-          'Add -DNAME=VALUE to KAFKA_OPTS. If it is no placeholder, write ${dollar} for its $, and add -Ddollar=$',
+          'Add -DNAME=VALUE to KAFKA_OPTS. If it is not a placeholder, write ${dollar} for its $, and add -Ddollar=$',
       )
     }
     const value = text.replaceAll(PLACEHOLDER, (all, name: string | undefined) => {

@@ -121,7 +121,7 @@ async function readStore(bytes: Buffer, settings: StoreSettings, kind: StoreKind
   const advice = FORMATS.includes(type.toUpperCase())
     ? ''
     : `; convert it from ${type} with keytool -importkeystore -deststoretype PKCS12`
-  throw new ConfigError(`its format is none of ${FORMATS.join(', ')}${advice}`)
+  throw new ConfigError(`its format is not one of ${FORMATS.join(', ')}${advice}`)
 }
 
 function passwordProblem(settings: StoreSettings, key: StoreKey): string {

@@ -159,7 +159,7 @@ test.each([
   [{ settings: new Map([['a', 'secret']]) }, 'settings is [Map], but must be a plain object.'],
   [{ settings: { 'num.partitions': null } }, "settings['num.partitions'] is null"],
   [{ settings: { 'num.partitions': 0 } }, 'broker cannot start: settings: num.partitions=0: '],
-  [{ settings: { 'num.partition': 2 } }, 'num.partition is unknown; is num.partitions meant?'],
+  [{ settings: { 'num.partition': 2 } }, 'num.partition is unknown; did you mean num.partitions?'],
   [{ settings: { 'log.dirs': 'data' } }, 'log.dirs cannot be set'],
   [{ settings: { 'offsets.topic.replication.factor': 3 } }, 'must be at most 1, the number of brokers'],
 ])('startBroker refuses %j', async (options, message) => {

@@ -90,7 +90,7 @@ export class PointKeeper {
     } catch (error) {
       const reason = `no restore point can be taken: ${(error as Error).message}`
       const { count = 0, sinceMs = startedMs } = this.#failure ?? {}
-      logger.debug({ reason }, 'the restore point is tried again')
+      logger.debug({ reason }, 'the restore point will be retried')
       if (error instanceof PauseError) this.#shortPauses += 1
       this.#failure = { reason, sinceMs, count: count + 1 }
       this.dueMs = clock.monotonicMs() + Math.min(RETRY_MS.first * (count + 1), RETRY_MS.longest)

@@ -147,7 +147,7 @@ function partSince(editions: readonly WholeEdition[], atMs: number, start: numbe
     if (next.removedUpTo > joined.endOffset) {
       joined = next
       misfit =
-        'the bucket has missed a tombstone since, so only the compacted log can be had. For the values of that time, leave out --with-later'
+        'the bucket has missed a tombstone since, so only the compacted log is available. For the values of that time, leave out --with-later'
     } else {
       const lastEpoch = joined.epochs.at(-1)?.epoch ?? -1
       const epochs = [...joined.epochs, ...next.epochs.filter(({ epoch }) => epoch > lastEpoch)]

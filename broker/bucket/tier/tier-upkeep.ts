@@ -155,7 +155,7 @@ export class TierUpkeep {
       await new SegmentObjects(this.#options, manifest, segment).mustExist()
       if ((await whenInMemory(() => compare(segment, { log, segments: log.segments() }))) === 'other')
         throw new LostObjectError(
-          `the bucket has other records than this replica before offset ${segment.endOffset}`,
+          `the records in the bucket differ from this replica before offset ${segment.endOffset}`,
         )
     }
     if (mayOffload(log)) await log.removeLocallyBefore(kept)

@@ -20,7 +20,7 @@ export const BUCKET_KEYS = {
   'bucket.login.file': {
     type: 'string',
     default: null,
-    doc: 'File with the profile [default], in the form of ~/.aws/credentials. The broker notices when it changes. Without it, the environment variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN count.',
+    doc: 'File with the profile [default], in the form of ~/.aws/credentials. The broker notices when it changes. Without it, the environment variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN apply.',
   },
   'bucket.truststore.location': {
     type: 'string',

@@ -73,6 +73,6 @@ export const ENCRYPTION_KEYS = {
   'encryption.aws.login.file': {
     type: 'string',
     default: null,
-    doc: 'File with the profile [default], in the form of ~/.aws/credentials. The broker reads it for each call. Without it, the environment variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN count.',
+    doc: 'File with the profile [default], in the form of ~/.aws/credentials. The broker reads it for each call. Without it, the environment variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN apply.',
   },
 } as const satisfies Readonly<Record<string, KeyRow>>

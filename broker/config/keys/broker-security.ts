@@ -126,7 +126,7 @@ export const CLUSTER_SECURITY_KEYS = {
     type: 'string',
     default: 'PLAINTEXT',
     values: SECURITY_PROTOCOLS,
-    doc: 'Protocol that brokers use to connect to each other. This setting counts only without inter.broker.listener.name.',
+    doc: 'Protocol that brokers use to connect to each other. This setting applies only without inter.broker.listener.name.',
   },
   // Apache Kafka's default is GSSAPI, which this broker does not have.
   'sasl.mechanism.inter.broker.protocol': {

@@ -28,7 +28,7 @@ export const SHARE_GROUP_KEYS = {
     default: 5,
     min: 2,
     max: 10,
-    doc: 'How often a share group gets a record at most. After that, the record becomes a dead letter or is discarded. A group can override this value with share.delivery.count.limit.',
+    doc: 'Maximum number of times that a record is delivered to a share group. After that, the record becomes a dead letter or is discarded. A group can override this value with share.delivery.count.limit.',
   },
   'group.share.min.delivery.count.limit': {
     type: 'int',

@@ -21,7 +21,7 @@ export const TIERING_KEYS = {
     default: 500,
     min: 1,
     dynamic: 'cluster',
-    doc: 'How long a fetch without other records waits for the bucket, in milliseconds. A longer fetch.max.wait.ms of the consumer counts instead.',
+    doc: 'How long a fetch without other records waits for the bucket, in milliseconds. A longer fetch.max.wait.ms of the consumer applies instead.',
   },
   'remote.list.offsets.request.timeout.ms': {
     type: 'long',

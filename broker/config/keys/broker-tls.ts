@@ -56,12 +56,12 @@ export const TLS_KEYS = {
     type: 'string',
     default: 'none',
     values: ['required', 'requested', 'none'],
-    doc: 'Whether clients must show a certificate (required), may show one (requested), or are not asked (none). For a SASL_SSL listener, only listener.name.NAME.ssl.client.auth counts.',
+    doc: 'Whether clients must show a certificate (required), may show one (requested), or are not asked (none). For a SASL_SSL listener, only listener.name.NAME.ssl.client.auth applies.',
   },
   'ssl.principal.mapping.rules': {
     type: 'string',
     default: 'DEFAULT',
-    doc: 'Rules that turn the subject of a certificate into a user name, as RULE:pattern/replacement/ with an optional L or U, separated by commas. The first matching rule counts. DEFAULT takes the whole subject.',
+    doc: 'Rules that turn the subject of a certificate into a user name, as RULE:pattern/replacement/ with an optional L or U, separated by commas. The first matching rule applies. DEFAULT takes the whole subject.',
   },
   'ssl.enabled.protocols': {
     type: 'list',

@@ -13,6 +13,6 @@ export const TOPIC_SCHEMAS_KEYS = {
     default: 0,
     min: 0,
     broker: [],
-    doc: 'The schema registry has given no id above this one. It raises the value, and so does a restore. The value outlives a deletion of the topic.',
+    doc: 'The schema registry has assigned no id above this one. It raises the value, and so does a restore. The value outlives a deletion of the topic.',
   },
 } as const satisfies Readonly<Record<string, TopicKeyRow>>

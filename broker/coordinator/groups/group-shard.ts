@@ -104,7 +104,7 @@ export class GroupShard implements StateOwner {
   start(): void {
     const { logger } = this.#options
     if (this.#unknownKeyTypes.size > 0) {
-      logger.warn({ keyTypes: [...this.#unknownKeyTypes] }, 'records of unknown types were passed over')
+      logger.warn({ keyTypes: [...this.#unknownKeyTypes] }, 'records of unknown types were skipped')
     }
     this.shares.start()
     void this.#openStored()
@@ -316,7 +316,7 @@ export class GroupShard implements StateOwner {
       }
       if (turns.isOver()) await turns.next()
     }
-    if (tally.offsets + tally.groups > 0) logger.info(tally, 'forgot offsets whose retention is over')
+    if (tally.offsets + tally.groups > 0) logger.info(tally, 'removed expired offsets')
   }
 
   /**

@@ -92,7 +92,7 @@ function readAssignment(groupId: string, { assignment }: Member, topics: TopicsV
   if (userData !== null && userData.length > 0) {
     throw cannotUpgrade(
       groupId,
-      'an unsupported custom assignor is in use: what it keeps with assignments would be lost',
+      'an unsupported custom assignor is in use: the user data of its assignments would be lost',
     )
   }
   return new Map(

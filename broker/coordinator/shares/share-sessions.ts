@@ -75,7 +75,7 @@ export class ShareSessions {
     if (epoch !== session.epoch)
       throw new KafkaError(
         'INVALID_SHARE_SESSION_EPOCH',
-        `the epoch is ${epoch}, and ${session.epoch} is due`,
+        `the epoch is ${epoch}, but ${session.epoch} is expected`,
       )
     session.epoch = (epoch % MAX_EPOCH) + 1
     return session

@@ -177,7 +177,7 @@ export class MarkerSender {
     const { transactionalId, producerId, producerEpoch } = job.end
     this.#options.logger.warn(
       { transactionalId, producerId, producerEpoch, topic, partition, error },
-      'the partition takes no marker: its transaction has been ended by another',
+      'the partition refuses the marker: its transaction has already been ended',
     )
     job.done({ topic, partition })
   }
@@ -189,7 +189,7 @@ export class MarkerSender {
       const { transactionalId, producerId } = job.end
       logger.warn(
         { transactionalId, producerId, partitions, error, attempts: job.failures },
-        'a transaction cannot be completed: its partitions do not take its end, which is tried on',
+        'a transaction cannot be completed: its partitions do not accept its markers; the broker keeps trying',
       )
     }
     const delayMs = Math.min(FIRST_BACKOFF_MS * 2 ** Math.min(job.failures - 1, 10), MAX_BACKOFF_MS)

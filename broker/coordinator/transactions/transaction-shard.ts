@@ -76,7 +76,7 @@ export class TransactionShard implements StateOwner {
   start(): void {
     if (this.#unknownKeyTypes.size > 0) {
       const keyTypes = [...this.#unknownKeyTypes]
-      this.#options.logger.warn({ keyTypes }, 'records of unknown types were passed over')
+      this.#options.logger.warn({ keyTypes }, 'records of unknown types were skipped')
     }
     for (const transaction of this.#transactions.values()) transaction.tell({ kind: 'resume' })
   }
@@ -101,10 +101,7 @@ export class TransactionShard implements StateOwner {
       if (metadata !== undefined) yield [id, metadata]
     }
     if (this.#stopped.signal.aborted)
-      throw new KafkaError(
-        'COORDINATOR_LOAD_IN_PROGRESS',
-        'some transactional ids have got a new coordinator',
-      )
+      throw new KafkaError('COORDINATOR_LOAD_IN_PROGRESS', 'some transactional ids have a new coordinator')
   }
 
   metadata(id: string): TransactionMetadata | undefined {
@@ -127,7 +124,7 @@ export class TransactionShard implements StateOwner {
       : undefined
     await this.#untilIdle(id)
     if (this.#stopped.signal.aborted) {
-      throw new KafkaError('NOT_COORDINATOR', `another broker coordinates "${id}" by now`)
+      throw new KafkaError('NOT_COORDINATOR', `another broker coordinates "${id}" now`)
     }
     return await this.#open(id, user).ask(request.kind === 'add' ? request : { ...request, spareProducerId })
   }

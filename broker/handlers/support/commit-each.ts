@@ -93,7 +93,7 @@ export async function commitEach<Item extends PartitionToChange<unknown>>(
       return fail(waiting, undrainedError, `the leader has not changed: ${reason}`)
     await clock.sleep(DRAIN_POLL_MS)
   }
-  fail(waiting, 'REQUEST_TIMED_OUT', 'others changed it meanwhile, again and again')
+  fail(waiting, 'REQUEST_TIMED_OUT', 'concurrent changes got in the way of every attempt')
 }
 
 function fail(

@@ -131,7 +131,7 @@ async function alterResource(
         settings: ignored.slice(0, NAMED_SETTINGS),
         clientId,
       }
-      if (ignored.length > 0) logger.warn(named, 'settings were made that change nothing here')
+      if (ignored.length > 0) logger.warn(named, 'some of the changed settings have no effect')
     }
     return { errorCode: 0, errorMessage: null, resourceType, resourceName }
   } catch (error) {
@@ -197,8 +197,7 @@ export function unknownType(resourceType: number): KafkaError {
 }
 
 function topicResource(name: string, context: RequestContext): Resource {
-  if (name === '')
-    throw invalid('a topic needs a name: there are no settings of all topics, but those of the brokers')
+  if (name === '') throw invalid('a topic needs a name: the defaults for all topics are broker settings')
   checkTopicName(name)
   return {
     key: topicConfigKey(name),
@@ -243,8 +242,7 @@ function groupResource(name: string, context: RequestContext): Resource {
 
 /** Throws INVALID_REQUEST if the name is empty. */
 export function checkGroupName(name: string): void {
-  if (name === '')
-    throw invalid('a group needs a name: what holds for all groups are settings of the brokers')
+  if (name === '') throw invalid('a group needs a name: the defaults for all groups are broker settings')
 }
 
 /**
@@ -263,10 +261,10 @@ function brokerResource(name: string, context: RequestContext): Resource {
 
 /** The id in the name of a broker resource. Throws INVALID_REQUEST unless it is this broker's id. */
 export function ownBrokerId(name: string, { brokerId }: RequestContext): number {
-  if (!/^[+-]?\d+$/.test(name)) throw invalid(`"${name}" is no broker id: it must be a whole number`)
+  if (!/^[+-]?\d+$/.test(name)) throw invalid(`"${name}" is not a valid broker id: it must be a whole number`)
   if (Number(name) === brokerId) return brokerId
   throw invalid(
-    `this is broker ${brokerId}, which does not answer for the settings of broker ${name}; ask that one`,
+    `this is broker ${brokerId}, which cannot answer for the settings of broker ${name}; send the request to that broker`,
   )
 }
 

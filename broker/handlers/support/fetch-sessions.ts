@@ -168,7 +168,7 @@ export class FetchSessions {
     if (session.byId !== byId) {
       throw new KafkaError(
         'FETCH_SESSION_TOPIC_ID_ERROR',
-        `the fetch session ${id} was begun with topics by ${session.byId ? 'id' : 'name'}`,
+        `the fetch session ${id} was opened with topics by ${session.byId ? 'id' : 'name'}`,
       )
     }
     return session

@@ -27,7 +27,9 @@ export class Deadline {
     let cancel = (): void => {}
     const late = new Promise<never>((_, reject) => {
       cancel = this.#clock.after(this.leftMs, () =>
-        reject(new KafkaError('REQUEST_TIMED_OUT', 'the change was not made in time; it may still be')),
+        reject(
+          new KafkaError('REQUEST_TIMED_OUT', 'the change was not made in time; it may still take effect'),
+        ),
       )
     })
     try {

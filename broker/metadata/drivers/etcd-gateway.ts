@@ -328,7 +328,7 @@ function decoded(member: string, status: number, text: string): unknown {
   const message = failure.message ?? `HTTP ${status}`
   if (NO_SPACE.test(message)) {
     throw new StoreFullError(
-      `the metadata quorum is full (${member}: ${message}): nothing can be changed until room is made there`,
+      `the metadata quorum is full (${member}: ${message}): nothing can be changed until space is freed there`,
     )
   }
   if (ONLY_THIS_MEMBER.test(message)) throw new AttemptError(`${member}: ${message}`, 'no')

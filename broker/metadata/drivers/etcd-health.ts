@@ -67,6 +67,6 @@ export class EtcdHealth {
     const fullForMs = Math.round(this.#clock.monotonicMs() - this.#fullSinceMs)
     this.#fullSinceMs = undefined
     this.#fullReportedMs = -Infinity
-    this.#logger.info({ fullForMs }, 'the metadata quorum has space again and takes changes')
+    this.#logger.info({ fullForMs }, 'the metadata quorum has space again and accepts changes')
   }
 }

@@ -70,7 +70,7 @@ export class TlsContext {
     // Without a truststore, every public authority could issue the certificate of a user.
     if (isMutual && trusted === undefined)
       throw new ConfigError(
-        `listener ${name} asks clients for certificates and trusts no authority; set ssl.truststore.location`,
+        `listener ${name} asks clients for certificates and trusts no CA; set ssl.truststore.location`,
       )
     const ciphers = cipherOptions(settings)
     try {

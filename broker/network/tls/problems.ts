@@ -7,16 +7,15 @@ const REASONS = {
   'old protocol': 'the client offers no protocol version of ssl.enabled.protocols; update the client',
   'no shared cipher': "the client offers no cipher suite that fits ssl.cipher.suites and the broker's key",
   distrusted:
-    "the client refuses the broker's certificate; give it the certificate of this cluster's authority, and an address that the broker's certificate names",
+    "the client refuses the broker's certificate; give it the certificate of this cluster's CA, and an address that the broker's certificate names",
   'our certificate expired':
     "the client says that the broker's certificate has expired; renew it, or check the client's clock",
-  'hung up': "the client closed the connection; it may not trust this cluster's authority",
+  'hung up': "the client closed the connection; it may not trust this cluster's CA",
   'no certificate':
-    'the client has shown no certificate; give it a keystore from an authority of the truststore',
+    'the client has shown no certificate; give it a keystore with a certificate from a CA in the truststore',
   expired: "the client's certificate has expired; renew it",
   'not yet valid': "the client's certificate is not valid yet; check the clocks",
-  'foreign authority':
-    "the client's certificate is of another authority; add that authority to the truststore",
+  'foreign authority': "the client's certificate is from another CA; add that CA to the truststore",
   'wrong purpose':
     "the client's certificate is not meant for clients; issue it with the extended key usage clientAuth",
   'too weak': `the client's certificate is too weak; issue a new one: ${STRONG_ENOUGH}`,

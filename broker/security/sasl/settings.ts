@@ -99,7 +99,7 @@ export class SaslSettings {
     if (users.length > 0) {
       logger.warn(
         { listener, users, advice: 'in sasl.jaas.config, write ${env:NAME} and set config.providers' },
-        'a password looks like a placeholder, and counts as it is written',
+        'a password looks like a placeholder, and is used literally',
       )
     }
     const hasScram = config.ofListener(listener).get('sasl.enabled.mechanisms').some(isScramMechanism)
@@ -159,7 +159,7 @@ function loginOfBrokers(config: Config): PasswordLogin | undefined {
   const listener = config.interBrokerListener
   if (!config.listeners.some(({ name, securityProtocol }) => name === listener && usesSasl(securityProtocol)))
     return undefined
-  const problem = `brokers must log in at each other, because the inter-broker listener ${listener} uses SASL`
+  const problem = `brokers must log in to each other, because the inter-broker listener ${listener} uses SASL`
   const mechanism = config.get('sasl.mechanism.inter.broker.protocol')
   const isEnabled = config.ofListener(listener).get('sasl.enabled.mechanisms').includes(mechanism)
   if (!isEnabled || !(mechanism === 'PLAIN' || isScramMechanism(mechanism))) {

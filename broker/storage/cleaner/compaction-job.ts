@@ -152,7 +152,7 @@ export class CompactionJob {
    */
   mustStillHave(segments: readonly Segment[]): void {
     if (!this.log.isUsable) throw new CompactionAbortedError('the log was closed or went offline')
-    if (this.#isMoving()) throw new CompactionAbortedError('the log is on its way to another directory')
+    if (this.#isMoving()) throw new CompactionAbortedError('the log is being moved to another directory')
     const closed = this.log.segments().slice(0, -1)
     for (const segment of segments) {
       if (!closed.includes(segment) || segment.sizeBytes !== this.#sizes.get(segment)) {

@@ -250,7 +250,7 @@ export class LogCleaner {
     const place = { topic: log.topic, partition: log.partition }
     const reason = error instanceof Error ? error.message : String(error)
     if (isBrokenOff(error) || !log.isUsable || this.#stop.signal.aborted) {
-      this.#logger.info({ ...place, reason }, 'compaction broken off')
+      this.#logger.info({ ...place, reason }, 'compaction aborted')
     } else if (error instanceof DataKeyError) {
       this.#pausedUntilMs.set(log, this.#options.clock.monotonicMs() + WITHOUT_KEY_PAUSE_MS)
       this.#logger.warn(

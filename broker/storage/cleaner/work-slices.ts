@@ -69,7 +69,7 @@ export class WorkSlices {
   }
 
   #mustGoOn(): void {
-    if (this.#options.signal.aborted) throw new CompactionAbortedError('the broker stops')
+    if (this.#options.signal.aborted) throw new CompactionAbortedError('the broker is stopping')
   }
 
   /**

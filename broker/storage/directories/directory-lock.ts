@@ -37,7 +37,7 @@ function tryToLock(path: string): DirectoryLock | undefined {
     const { errcode = 0, message } = cause as Error & { errcode?: number }
     if ((errcode & 0xff) === SQLITE_CANTOPEN)
       throw new Error(
-        `${path} cannot be made: ${message}. Does the folder belong to the user that the broker runs as?`,
+        `${path} cannot be created: ${message}. Does the folder belong to the user that the broker runs as?`,
         { cause },
       )
     const advice = statSync(path).size > 0 ? ': it should be empty, remove it while no broker runs here' : ''
@@ -52,7 +52,7 @@ function tryToLock(path: string): DirectoryLock | undefined {
 function ownerOf(path: string): string {
   const pid = lockHolder(path)
   if (pid === undefined) {
-    return 'a process that is not seen from here (of another host or container), or its file system gives no locks'
+    return 'a process on another host or in another container, or its file system does not support locks'
   }
   if (pid === process.pid) return `another broker in this process (pid ${pid})`
   return `the process with pid ${pid}${commandOf(pid)}`

@@ -142,7 +142,7 @@ function headerProblem(batch: BatchView): string | undefined {
 export function checkUnread(batch: BatchView, latestMs: number): BatchView {
   const beginning = BEGINNINGS[batch.codec!]
   if (beginning !== undefined && !batch.recordBytes.subarray(0, beginning.length).equals(beginning))
-    throw new KafkaError('INVALID_RECORD', `its records are not what its attributes say: ${batch.codec}`)
+    throw new KafkaError('INVALID_RECORD', `its records do not match its attributes: ${batch.codec}`)
   if (batch.maxTimestamp <= latestMs) return batch
   throw new KafkaError(
     'INVALID_TIMESTAMP',

@@ -328,7 +328,7 @@ export class LogBounds {
     if (!isRun || position + old.length >= segments.all.length || cleaned.length === 0 || !missing.isEmpty) {
       for (const segment of cleaned) segment.remove()
       throw new SegmentsChangedError(
-        `${old.length} segments from ${old[0]?.path} on are not there to be replaced`,
+        `${old.length} segments from ${old[0]?.path} on are missing, so they cannot be replaced`,
       )
     }
     return this.#swap(old, cleaned, removedUpTo, () => copies.removedBelow(removedUpTo))

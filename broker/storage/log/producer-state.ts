@@ -415,7 +415,7 @@ function checkEpoch(producer: Producer, { producerId, producerEpoch }: BatchView
   if (producerEpoch >= producer.epoch) return
   throw new KafkaError(
     'INVALID_PRODUCER_EPOCH',
-    `producer ${producerId} sent epoch ${producerEpoch}; it is at ${producer.epoch} already`,
+    `producer ${producerId} sent epoch ${producerEpoch}; its current epoch is ${producer.epoch}`,
   )
 }
 
@@ -456,6 +456,6 @@ function checkCoordinatorEpoch(producer: Producer, batch: BatchView): void {
   if (sent >= producer.coordinatorEpoch) return
   throw new KafkaError(
     'TRANSACTION_COORDINATOR_FENCED',
-    `a coordinator of epoch ${sent} ended the transaction of producer ${batch.producerId}; epoch ${producer.coordinatorEpoch} was here already`,
+    `a coordinator of epoch ${sent} ended the transaction of producer ${batch.producerId}; the partition has already seen epoch ${producer.coordinatorEpoch}`,
   )
 }

@@ -102,7 +102,7 @@ export class BatchCheck implements Boundary {
     if (baseOffset !== this.offset) {
       const { lastOffset, sizeBytes } = batch
       if (baseOffset < this.offset || lastOffset >= end.offset)
-        return `it begins with offset ${baseOffset}, where ${this.offset} or one soon after it belongs`
+        return `it begins with offset ${baseOffset}, but ${this.offset} or one soon after it is expected`
       const isLast = this.position + sizeBytes + BATCH_HEADER_BYTES > end.position
       const following = isLast ? end.offset : readInt64(batch.buffer, batch.position + sizeBytes)
       if (recorded === undefined && following > this.offset && following <= lastOffset) return OVERLAP

@@ -95,7 +95,7 @@ export class BatchScanner {
   #misplaced({ baseOffset, lastOffset }: BatchView): string | undefined {
     const isInOrder = baseOffset >= this.#nextOffset && lastOffset - this.#firstOffset <= MAX_RELATIVE_OFFSET
     if (isInOrder && (baseOffset === this.#nextOffset || !this.#goesOnBefore(lastOffset))) return undefined
-    return `it begins with offset ${baseOffset}, where ${this.#nextOffset} or one soon after it belongs`
+    return `it begins with offset ${baseOffset}, but ${this.#nextOffset} or one soon after it is expected`
   }
 
   /**

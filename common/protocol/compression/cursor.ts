@@ -31,7 +31,7 @@ export function readByte(cursor: Cursor): number {
 export function copyLiteral(cursor: Cursor, size: number): void {
   const { source, position, target, written } = cursor
   if (size > cursor.end - position)
-    throw damaged(cursor, `has a literal of ${size} bytes that it does not hold`)
+    throw damaged(cursor, `has a literal of ${size} bytes that runs past its end`)
   if (size > target.length - written) throw cursor.tooMuch()
   if (size > 24) source.copy(target, written, position, position + size)
   else for (let index = 0; index < size; index++) target[written + index] = source[position + index]!

@@ -98,12 +98,13 @@ function* outputBound(bytes: Buffer, header: FrameHeader): Generator<void, numbe
 }
 
 function readHeader(bytes: Buffer): FrameHeader {
-  if (bytes.length < HEADER.length || bytes.readUInt32LE(0) !== MAGIC) throw corrupt('does not begin as one')
+  if (bytes.length < HEADER.length || bytes.readUInt32LE(0) !== MAGIC)
+    throw corrupt('does not begin with the magic number')
   const flags = bytes[4]!
   if ((flags & VERSION_MASK) !== VERSION) throw corrupt(`has the version ${flags >>> 6}; only 1 exists`)
   if ((flags & DICTIONARY) !== 0) throw corrupt('needs a dictionary')
   const code = (bytes[5]! >>> 4) & 7
-  if (code < 4) throw corrupt(`has the block size ${code}; there are 4 to 7`)
+  if (code < 4) throw corrupt(`has the block size ${code}; valid sizes are 4 to 7`)
   return {
     hasBlockChecksums: (flags & BLOCK_CHECKSUMS) !== 0,
     maxBlockBytes: 1 << (2 * code + 8),

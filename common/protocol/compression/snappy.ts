@@ -48,7 +48,7 @@ export function* decodeSnappy(bytes: Buffer, maxBytes: number): Generator<void, 
   }
   if (size > maxBytes) throw new OutputBoundError(maxBytes)
   let announced = 0
-  const tooMuch = (): KafkaError => corrupt(`becomes more than the ${announced} bytes that it announces`)
+  const tooMuch = (): KafkaError => corrupt(`expands to more than the ${announced} bytes that it declares`)
   const target = Buffer.allocUnsafe(size)
   const cursor: Cursor = {
     source: bytes,
@@ -117,7 +117,7 @@ function readBlock(bytes: Buffer, start: number, end: number): Block {
     if (byte >= 128) continue
     const elementBytes = end - position
     if (outputBytes > elementBytes * MAX_EXPANSION) {
-      throw corrupt(`announces ${outputBytes} bytes, more than ${elementBytes} can become`)
+      throw corrupt(`declares ${outputBytes} bytes, more than ${elementBytes} can expand to`)
     }
     return { start: position, end, outputBytes }
   }

@@ -486,7 +486,7 @@ test.each<[string, (good: Manifest) => Buffer]>([
   ['not JSON', (good) => encodeDocument(good).subarray(0, 100)],
   ['is next', (good) => encodeDocument({ ...good, segments: [good.segments[0], ...good.segments] })],
   [
-    'wrong form',
+    'invalid format',
     (good) =>
       encodeDocument({
         ...good,

@@ -46,7 +46,7 @@ describe('server.properties', () => {
   })
 
   test.each([
-    ['log.segmnt.bytes', 'server.properties:3: log.segmnt.bytes is unknown; is log.segment.bytes meant?'],
+    ['log.segmnt.bytes', 'server.properties:3: log.segmnt.bytes is unknown; did you mean log.segment.bytes?'],
     [
       'remote.log.reader.threads',
       'server.properties:3: remote.log.reader.threads has no effect: tiered storage is built in, and needs only bucket.url',

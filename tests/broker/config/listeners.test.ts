@@ -99,7 +99,7 @@ describe('listeners', () => {
     expect(config.warnings).toEqual(
       ['3: host.name', '4: port'].map(
         (key) =>
-          `server.properties:${key} is an older key, which still counts; write listeners=PLAINTEXT://127.0.0.1:9192`,
+          `server.properties:${key} is an older key, which still works; write listeners=PLAINTEXT://127.0.0.1:9192`,
       ),
     )
     expect(
@@ -107,7 +107,7 @@ describe('listeners', () => {
     ).toMatchObject([{ host: '', port: 9092, advertisedHost: 'kafka.example.org', advertisedPort: 19_092 }])
     const given = load({ listeners: 'PLAINTEXT://a:1', port: '2' })
     expect(given.listeners).toMatchObject([{ host: 'a', port: 1 }])
-    expect(given.warnings).toEqual([expect.stringContaining('port has no effect: listeners and')])
+    expect(given.warnings).toEqual([expect.stringContaining('port has no effect: use listeners and')])
   })
 
   test.each([
@@ -121,7 +121,7 @@ describe('listeners', () => {
         listeners: 'PLAINTEXT://a:1,OTHER://a:1',
         'listener.security.protocol.map': 'OTHER:PLAINTEXT',
       },
-      'PLAINTEXT and OTHER both want port 1',
+      'PLAINTEXT and OTHER both use port 1',
     ],
     [
       { listeners: 'PLAINTEXT://0.0.0.0:9092' },
@@ -129,9 +129,12 @@ describe('listeners', () => {
     ],
     [
       { 'advertised.listeners': 'OTHER://a:1' },
-      'advertised.listeners: OTHER is no listener; listeners has PLAINTEXT',
+      'advertised.listeners: OTHER is not a defined listener; listeners has PLAINTEXT',
     ],
-    [{ 'inter.broker.listener.name': 'OTHER' }, 'inter.broker.listener.name: OTHER is no listener'],
+    [
+      { 'inter.broker.listener.name': 'OTHER' },
+      'inter.broker.listener.name: OTHER is not a defined listener',
+    ],
     [{ listeners: 'TLS://a:1' }, 'listeners: TLS has no security protocol; add TLS:PLAINTEXT'],
     [
       { listeners: 'SSL://a:1', 'listener.security.protocol.map': 'SSL:TLS' },

@@ -114,7 +114,12 @@ describe('client quotas', () => {
       [],
       'cannot be combined',
     ],
-    ['no address', [['ip', 'somewhere']], [['connection_creation_rate', 1]], '"somewhere" is no IP address'],
+    [
+      'no address',
+      [['ip', 'somewhere']],
+      [['connection_creation_rate', 1]],
+      '"somewhere" is not a valid IP address',
+    ],
     ['an unknown quota', [['user', 'u']], [['nope', 1]], 'nope cannot be limited here'],
     ['a quota of addresses', [['user', 'u']], [['connection_creation_rate', 1]], 'cannot be limited here'],
     [

@@ -63,8 +63,8 @@ describe('CreatePartitions', () => {
 
   test.each<[string, number, Options, string, string]>([
     ['as many as there are', 2, {}, 'INVALID_PARTITIONS', 'has 2 partitions: 2 would change nothing'],
-    ['fewer', 1, {}, 'INVALID_PARTITIONS', 'partitions cannot be taken away'],
-    ['none', 0, {}, 'INVALID_PARTITIONS', 'partitions cannot be taken away'],
+    ['fewer', 1, {}, 'INVALID_PARTITIONS', 'partitions cannot be removed'],
+    ['none', 0, {}, 'INVALID_PARTITIONS', 'partitions cannot be removed'],
     ['far too many', 20_000, {}, 'POLICY_VIOLATION', 'at most 10000'],
     ['too few assignments', 4, { assignments: [[1]] }, 'INVALID_REPLICA_ASSIGNMENT', '1 assignments for 2'],
     ['an unknown broker', 3, { assignments: [[9]] }, 'INVALID_REPLICA_ASSIGNMENT', 'no live broker 9'],

@@ -107,7 +107,7 @@ describe('CreateTopics', () => {
       'an unknown setting',
       topic('x', { configs: [{ name: 'retention', value: '1' }] }),
       'INVALID_CONFIG',
-      'retention is not a setting of topics',
+      'retention is not a topic setting',
     ],
     [
       'a setting without a value',

@@ -60,7 +60,7 @@ describe('settings of groups', () => {
     [{ 'consumer.heartbeat.interval.ms': '4999' }, 'must be from 5000'],
     [{ 'consumer.assignment.interval.ms': '-1' }, 'must be at least 0'],
     [{ 'consumer.session.timeout.ms': 'long' }, 'must be a whole number'],
-    [{ 'consumer.session.timeout.m': '1' }, 'is consumer.session.timeout.ms meant?'],
+    [{ 'consumer.session.timeout.m': '1' }, 'did you mean consumer.session.timeout.ms?'],
   ])('%j is refused', async (settings, message) => {
     expect(await alter('g', settings)).toEqual(['INVALID_CONFIG', expect.stringContaining(message)])
     expect(await list()).toEqual([])

@@ -58,7 +58,7 @@ describe('IncrementalAlterConfigs', () => {
       'a key that topics do not have',
       [['retention.m', SET, '5']],
       'INVALID_CONFIG',
-      'is retention.ms meant?',
+      'did you mean retention.ms?',
     ],
     [
       'a value of the wrong type',
@@ -68,7 +68,7 @@ describe('IncrementalAlterConfigs', () => {
     ],
     ['a value out of bounds', [['segment.bytes', SET, '5']], 'INVALID_CONFIG', 'must be at least 1048576'],
     ['a bad element', [['cleanup.policy', APPEND, 'shred']], 'INVALID_CONFIG', 'must be delete or compact'],
-    ['adding to what is no list', [['retention.ms', APPEND, '5']], 'INVALID_CONFIG', 'is no list'],
+    ['adding to what is not a list', [['retention.ms', APPEND, '5']], 'INVALID_CONFIG', 'is not a list'],
     [
       'settings that contradict each other',
       [
@@ -100,7 +100,7 @@ describe('IncrementalAlterConfigs', () => {
     [TOPIC, 'a/b', 'INVALID_TOPIC_EXCEPTION', '"a/b" cannot be a topic'],
     [TOPIC, '', 'INVALID_REQUEST', 'a topic needs a name'],
     [BROKER, '2', 'INVALID_REQUEST', 'this is broker 1'],
-    [BROKER, 'x', 'INVALID_REQUEST', '"x" is no broker id'],
+    [BROKER, 'x', 'INVALID_REQUEST', '"x" is not a valid broker id'],
     [16, 'm', 'INVALID_REQUEST', 'resource type 16'],
   ])('resource type %i "%s" is refused: %s', async (type, name, error, message) => {
     expect(await alter(type, name)).toEqual([error, expect.stringContaining(message)])

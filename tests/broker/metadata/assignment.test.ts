@@ -161,7 +161,7 @@ describe('nodes with several brokers', () => {
 
   test('limit the replication factor', () => {
     expect(() => assignReplicas(brokersOn([null, null], [4]), 1, 3, () => 0)).toThrow(
-      'replication factor 3: between 1 and the 2 nodes that are alive',
+      'replication factor 3: must be between 1 and the 2 nodes that are alive',
     )
   })
 })

@@ -21,12 +21,12 @@ test.each([
   ['one of which a byte was changed', (text: string) => text.replace('broker 1', 'broker 2'), /damaged/],
   ['one that was cut off', (text: string) => text.slice(0, -10), /damaged/],
   ['an empty file', () => '', /empty, or cut off/],
-  ['another file', () => '{"name":"brokerkit"}\n{}\n', /no snapshot of metadata/],
+  ['another file', () => '{"name":"brokerkit"}\n{}\n', /not a metadata snapshot/],
   ['a text', () => 'hello\n', /its first line is not a JSON object/],
   [
     'one of a later release',
     (text: string) => text.replace('"version":1', '"version":2'),
-    /version 2; 1 is the one known/,
+    /version 2; the only supported version is 1/,
   ],
 ])('%s is refused, and the message says why', (_name, change, message) => {
   const bad = change(encodeSnapshot(SNAPSHOT))

@@ -168,7 +168,9 @@ describe('a leader', () => {
       error: 'NOT_LEADER_OR_FOLLOWER',
     })
     expect(scene.partition.log.logEndOffset).toBe(10)
-    expect(() => scene.partition.fetch({ ...consumer, offset: 11 })).toThrow('another may lead by now')
+    expect(() => scene.partition.fetch({ ...consumer, offset: 11 })).toThrow(
+      'another broker may be the leader now',
+    )
     expect(scene.partition.fetch({ ...consumer, offset: 0 })).toMatchObject({ sizeBytes: 0 })
     expect(await scene.partition.append(batchOf(1), one)).toMatchObject({ baseOffset: 10 })
   })

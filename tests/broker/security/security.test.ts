@@ -202,7 +202,7 @@ describe('mistakes', () => {
     await expect(TestClient.secure(addressOf('SASL_PLAINTEXT'), { tls })).rejects.toMatchObject({
       code: 'ECONNRESET',
     })
-    await logged('connection closed: not a request that can be read', 'the client speaks TLS')
+    await logged('connection closed: the request cannot be parsed', 'the client speaks TLS')
   })
 
   test('a second try that is sent at once is not served', async () => {
@@ -216,7 +216,7 @@ describe('mistakes', () => {
     const client = await connect()
     client.sendBytes(framed(PLANTED, 512 * 1024 + 1))
     await client.closed
-    await logged('connection closed: not a request that can be read', 'at most 524288')
+    await logged('connection closed: the request cannot be parsed', 'at most 524288')
     await admin.createTopic('large', { replicationFactor: 1 })
     await expect(admin.write('large', 0, ['x'.repeat(600_000)])).resolves.toBeUndefined()
   })

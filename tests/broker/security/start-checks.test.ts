@@ -33,13 +33,13 @@ test.each<[string, Entries]>([
     { listeners: 'SASL_SSL://a:1', 'ssl.client.auth': 'required' },
   ],
   ['uses PLAINTEXT', { 'security.inter.broker.protocol': 'SSL' }],
-  ['OTHER is no listener', { 'security.optional.listeners': 'OTHER' }],
+  ['OTHER is not a client listener', { 'security.optional.listeners': 'OTHER' }],
 ])('warns: %s', (warning, entries) => {
   expect(check(entries)).toEqual([expect.stringContaining(warning)])
 })
 
 test.each<[string, Entries]>([
-  ['cannot load classes of Java. To use ACLs', { 'authorizer.class.name': 'com.example.Own' }],
+  ['cannot load Java classes. To use ACLs', { 'authorizer.class.name': 'com.example.Own' }],
   ['use ssl.principal.mapping.rules', { ...SSL, 'principal.builder.class': 'com.example.Own' }],
   ['inter.broker.certificate.name needs SSL', { 'inter.broker.certificate.name': 'a *' }],
   ['security.inter.broker.protocol is SASL_SSL', { ...SSL, 'security.inter.broker.protocol': 'SASL_SSL' }],

@@ -140,7 +140,7 @@ describe('a replacement of segments', () => {
   test('is refused if one of the old segments was removed in the meantime', async () => {
     const cleaned = cleanedCopy(old, dropped)
     await log.removeSegmentsBefore(old[1]!.baseOffset, 'test')
-    await expect(log.replaceSegments(old, [cleaned])).rejects.toThrow('not there to be replaced')
+    await expect(log.replaceSegments(old, [cleaned])).rejects.toThrow('cannot be replaced')
     expect(names().filter((name) => name.endsWith('.cleaned'))).toEqual([])
     expect(kept()[0]).toBe(`v${old[1]!.baseOffset}`)
   })

@@ -41,7 +41,7 @@ test('resolves references to environment variables, files and folders', () => {
 test.each([
   ['${env:KAFKA_LOGS}', 'log.dirs=${env:KAFKA_LOGS}: env has no KAFKA_LOGS'],
   ['${env:HOME}', 'env has no HOME'],
-  ['${vault:a:b}', 'config.providers.vault.class=com.example.Vault is none of EnvVarConfigProvider'],
+  ['${vault:a:b}', 'config.providers.vault.class=com.example.Vault is not one of EnvVarConfigProvider'],
   ['${other:a}', 'config.providers does not name other'],
   ['${file:/nowhere/x:a}', 'ENOENT'],
 ])('refuses log.dirs=%s', (value, message) => {

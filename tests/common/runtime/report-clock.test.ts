@@ -33,7 +33,7 @@ test('warns every hour after a jump ahead, and logs once when the clock is right
     {
       level: 'warn',
       fields: { aheadSeconds: 691_200, doubtedForSeconds: DOUBTED_FOR_MS / 1000 },
-      msg: expect.stringMatching(/^the clock has jumped ahead.* set the clock right/) as string,
+      msg: expect.stringMatching(/^the clock has jumped ahead.* correct the clock/) as string,
     },
   ])
   machine.advance(59 * MINUTE_MS)

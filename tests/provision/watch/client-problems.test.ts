@@ -87,12 +87,7 @@ test.each<[string, (typeof LISTENERS)[number], ClientSecurity, RegExp]>([
   ],
   ['no certificate', 'MUTUAL', { tls }, /shown no certificate.* a new certificate/],
   ['an expired certificate', 'MUTUAL', { tls: expired }, /"CN=late".* has expired.* a new certificate/],
-  [
-    'a foreign certificate',
-    'MUTUAL',
-    { tls: { ...stranger, ...tls } },
-    /another authority.* a new certificate/,
-  ],
+  ['a foreign certificate', 'MUTUAL', { tls: { ...stranger, ...tls } }, /another CA.* a new certificate/],
   ['no login', 'CLIENTS', { tls }, /sent Metadata before logging in.* does not log in/],
   [
     'a mechanism that is off',

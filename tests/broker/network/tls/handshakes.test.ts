@@ -374,7 +374,7 @@ describe('settings', () => {
 
   test.each<[string, Record<string, string>]>([
     ['has no certificate; set ssl.keystore.location', { 'ssl.keystore.location': '' }],
-    ['trusts no authority', { ...MUTUAL, 'ssl.truststore.location': '' }],
+    ['trusts no CA', { ...MUTUAL, 'ssl.truststore.location': '' }],
     ['must name TLSv1.2 or TLSv1.3', { 'ssl.enabled.protocols': 'TLSv1.1' }],
     ['names no suite', { 'ssl.enabled.protocols': 'TLSv1.2', 'ssl.cipher.suites': 'TLS_AES_128_GCM_SHA256' }],
     ['would refuse each other', { ...FOR_BROKERS, ...tlsSettings(alice), 'ssl.keystore.location': '' }],

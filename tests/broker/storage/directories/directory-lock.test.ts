@@ -38,7 +38,7 @@ test('names the .lock that it cannot create in the directory of another user', (
   else chmodSync(directory, 0o500)
   try {
     expect(() => lockDirectory(directory)).toThrow(
-      `${directory}/.lock cannot be made: unable to open database file`,
+      `${directory}/.lock cannot be created: unable to open database file`,
     )
   } finally {
     if (user === 0) process.seteuid!(user)

@@ -20,5 +20,5 @@ test('a block may copy from itself, but not from the block before it', () => {
 })
 
 test('a block may not take the room of the next one', () => {
-  expect(() => decode('01046161', '020061')).toThrow('becomes more than the 1 bytes')
+  expect(() => decode('01046161', '020061')).toThrow('expands to more than the 1 bytes')
 })

@@ -378,7 +378,7 @@ describe('a whole cluster', () => {
   test.each<[string, () => unknown]>([
     ['orders-0: offsets 0 to 0', () => bucket.objects.delete(firstObject())],
     ['manifest.json is missing', () => bucket.objects.delete(manifestKey(orders()))],
-    ["a segment's name has a wrong form", () => withFirst({ name: '../../up' })],
+    ["a segment's name has an invalid format", () => withFirst({ name: '../../up' })],
     ['but 2 is next', () => withFirst({ endOffset: 2 })],
     [
       'Use the release that has written',
