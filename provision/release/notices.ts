@@ -48,6 +48,16 @@ export function noticesOf(components: readonly Component[]): string {
     .join('\n')
 }
 
+/** The reverse of `noticesOf`. */
+export function componentsIn(notices: string): Component[] {
+  const sections = notices.split(new RegExp(`^${RULE}\\n(?=pkg:)`, 'm')).slice(1)
+  return sections.flatMap((section) => {
+    const end = section.indexOf(RULE)
+    const licence = section.slice(end + RULE.length).trim()
+    return purlsIn(section.slice(0, end)).map((purl) => ({ purl, licence }))
+  })
+}
+
 export function purlsIn(notices: string): string[] {
   return notices.match(/^pkg:\S+/gm) ?? []
 }

@@ -5,11 +5,12 @@ import path from 'node:path'
 import manifest from '../../package.json' with { type: 'json' }
 import { installedPackages, npmPurl, purlsIn, thirdPartyNotices } from '../../provision/release/notices.ts'
 import { DEFAULT_ETCD } from '../../provision/release/sources.ts'
-import { sbomOf } from '../../release/sbom.ts'
+import { sbomOf, spdxOf } from '../../release/sbom.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '../..')
 const read = (file: string): string => readFileSync(path.join(ROOT, file), 'utf8')
-const listed = sbomOf(ROOT, '1.0.0').components.map(({ purl }) => purl)
+const { components } = sbomOf(ROOT, '1.0.0')
+const listed = components.map(({ purl }) => purl)
 const notices = thirdPartyNotices(ROOT, installedPackages(ROOT))
 
 test('tests, notices and SBOM have the etcd that clusters get (see docs/releasing.md)', () => {
@@ -23,6 +24,22 @@ test('the SBOM has each dependency and all that has a notice, but no development
   const wanted = Object.entries(shipped).map(([name, version]) => npmPurl(name, version))
   expect([...wanted, ...purlsIn(notices)].filter((purl) => !listed.includes(purl))).toEqual([])
   expect(listed.filter((purl) => /jest|cdktf/.test(purl))).toEqual([])
+})
+
+test('each entry of the SBOM has the SPDX ids of its licences', () => {
+  const byName = new Map(components.map(({ name, licenses }) => [name, licenses[0]?.expression]))
+  expect([...byName].filter(([, ids]) => !/^[\w(]/.test(ids ?? ''))).toEqual([])
+  expect(Object.fromEntries(byName)).toMatchObject({
+    ssh2: 'MIT',
+    stdlib: 'BSD-3-Clause',
+    'go.etcd.io/bbolt': 'MIT',
+    'go.etcd.io/raft/v3': 'Apache-2.0',
+    'github.com/gorilla/websocket': 'BSD-2-Clause',
+    'github.com/klauspost/compress': 'Apache-2.0 AND BSD-3-Clause AND MIT',
+  })
+  expect(() => spdxOf({ purl: 'pkg:npm/a@1', licence: 'All rights reserved.' })).toThrow(
+    'pkg:npm/a@1 is unknown',
+  )
 })
 
 test.each([
