@@ -12,6 +12,7 @@ import { JEST, runSuites } from './runner/pool.ts'
 import type { Result } from './runner/reporter.ts'
 import { ROOT, shortName } from './runner/sources.ts'
 import { readWords, type Words } from './runner/words.ts'
+import { soakVariables } from './support/soak.ts'
 
 /** Such variables make suites smaller, or point them at other software. A pass with them must not count for a release. */
 const ALTERS_SUITES = /^(BROKERKIT|COMPAT|STREAMS|UPDATE)_/
@@ -24,6 +25,7 @@ const USAGE = `Usage: npm test [-- OPTIONS]. Without options, it runs the lane q
   --changed[=COMMIT]  the suites that your changes may affect, the nearest first
   --for-ci[=COMMIT]   what CI runs after the lane quick, for the changes since COMMIT
   --resume            every test, without the suites that passed in such a run and that no later commit affects
+  --soak=SEED         as --resume, but every test in its long form, once for each seed; npm run soak uses it
   --shard=I/N         part I of N of the chosen suites
   --list              print the chosen suites with their lanes and costs, and run nothing
   --record            write the costs of the suites that pass to tests/runner/costs.tsv
@@ -60,8 +62,9 @@ async function resume(named: readonly string[], suites: readonly string[], words
     console.log(`--resume ignores the variable ${name}.`)
     delete process.env[name]
   }
+  if (words.soakSeed !== undefined) Object.assign(process.env, soakVariables(words.soakSeed))
   console.log(`${suites.length} of ${named.length} suites are left to run.`)
-  await run(suites, words, openHistory())
+  await run(suites, words, openHistory(words.soakSeed))
   const left = chooseSuites(named, words).map(shortName).join(', ')
   if (left !== '' && process.exitCode === 0)
     throw new Error(`These suites have skipped tests, or the checkout has changed meanwhile: ${left}`)

@@ -1,14 +1,21 @@
 /**
- * `npm run soak [-- --hours H] [--only parts]`: finds problems that only appear in long runs, with new seeds each time.
+ * `npm run soak [-- --hours H] [--only parts] [--resume]`: finds problems that only appear in long runs, with new seeds each time.
  * A failure prints the seed that repeats it. The exit code is 1 if a part failed, otherwise 0.
  */
 import { randomInt } from 'node:crypto'
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
 import process from 'node:process'
 import { Command, InvalidArgumentError } from 'commander'
 import { execa } from 'execa'
 
-import { SEED_VARIABLE, SOAK_VARIABLE } from './support/soak.ts'
+import { git } from './runner/concerned.ts'
+import { ROOT, textOf } from './runner/sources.ts'
+import { soakVariables } from './support/soak.ts'
 import { positiveNumber } from './support/whole-number.ts'
+
+/** The seed, and then a line for each finished part: its outcome, its name, its duration and the commit. */
+const PROGRESS = path.join(ROOT, '.release/soak.tsv')
 
 interface Part {
   readonly name: string
@@ -16,7 +23,7 @@ interface Part {
   /** Its share of the whole time. A part that ends by itself has none. */
   readonly share?: number
   /** The script of package.json, which has Node's options for it, and its own options; `minutes`: how long it may take. */
-  readonly words: (minutes: number) => readonly string[]
+  readonly words: (minutes: number, seed: number) => readonly string[]
 }
 
 const PARTS: readonly Part[] = [
@@ -24,12 +31,12 @@ const PARTS: readonly Part[] = [
   {
     name: 'suites',
     doc: 'every test, with a new seed; the longest request of each kind; every client against one broker and three; runs of the kit that die at each command; each fault that doctor knows; all logins, and LUKS in a virtual machine; a Node that is out of date',
-    words: () => ['test', '--all', '--minutes=240'],
+    words: (_minutes, seed) => ['test', `--soak=${seed}`, '--minutes=900'],
   },
   {
     name: 'sim',
     doc: 'whole clusters in simulated time, thousands of seeds',
-    share: 0.1,
+    share: 0.07,
     words: (minutes) => ['sim', '--minutes', String(minutes)],
   },
   {
@@ -67,6 +74,12 @@ const PARTS: readonly Part[] = [
     doc: 'the same with the workers of a share group',
     share: 0.03,
     words: (minutes) => ['sim', '--queues', '--minutes', String(minutes)],
+  },
+  {
+    name: 'removals',
+    doc: 'the same with an operator who removes files from log directories',
+    share: 0.03,
+    words: (minutes) => ['sim', '--removals', '--minutes', String(minutes)],
   },
   {
     name: 'chaos',
@@ -114,15 +127,25 @@ function chosen(text: string): Part[] {
   })
 }
 
-const { hours, only: parts } = new Command('npm run soak --')
+const {
+  hours,
+  only: parts,
+  resume,
+} = new Command('npm run soak --')
   .description('Looks for what only a long run finds, with other seeds each time.')
   .option('--hours <n>', 'how long, beside the suites', positiveNumber, 4)
   .option('--only <parts>', 'only these, separated by commas', chosen, PARTS)
+  .option('--resume', 'continue the last soak with its seed, without the parts and suites that have passed')
   .addHelpText('after', `\nParts:\n${PARTS.map(({ name, doc }) => `  ${name.padEnd(8)} ${doc}`).join('\n')}`)
   .parse()
-  .opts<{ hours: number; only: readonly Part[] }>()
+  .opts<{ hours: number; only: readonly Part[]; resume?: true }>()
 
-const env = { [SOAK_VARIABLE]: 'true', [SEED_VARIABLE]: String(randomInt(3, 1_000_000)) }
+if (!resume || textOf(PROGRESS) === '') {
+  mkdirSync(path.dirname(PROGRESS), { recursive: true })
+  writeFileSync(PROGRESS, `${randomInt(3, 1_000_000)}\n`)
+}
+const seed = Number.parseInt(textOf(PROGRESS))
+const env = soakVariables(seed)
 console.log(
   `To repeat a suite of this run: ${Object.entries(env)
     .map((pair) => pair.join('='))
@@ -130,9 +153,10 @@ console.log(
 )
 
 const whole = parts.reduce((sum, { share = 0 }) => sum + share, 0)
-const verdicts: string[] = []
 for (const { name, share = 0, words } of parts) {
-  const [script, ...options] = words(Math.max(0.1, (hours * 60 * share) / (whole || 1)))
+  if (textOf(PROGRESS).includes(`\nok\t${name}\t`)) continue
+  const [script, ...options] = words(Math.max(0.1, (hours * 60 * share) / (whole || 1)), seed)
+  const commit = git('rev-parse', '--short', 'HEAD')
   console.log(`\n--- ${name}: npm run ${script} -- ${options.join(' ')}`)
   const startedMs = performance.now()
   const { exitCode } = await execa(process.execPath, ['--run', script!, '--', ...options], {
@@ -143,6 +167,6 @@ for (const { name, share = 0, words } of parts) {
   })
   const minutes = ((performance.now() - startedMs) / 60_000).toFixed(1)
   if (exitCode !== 0) process.exitCode = 1
-  verdicts.push(`${exitCode === 0 ? 'ok    ' : 'FAILED'}  ${name} (${minutes} min)`)
+  appendFileSync(PROGRESS, `${exitCode === 0 ? 'ok' : 'FAILED'}\t${name}\t${minutes} min\t${commit}\n`)
 }
-console.log(`\n${verdicts.join('\n')}`)
+console.log(`\nThe soak with the seed ${textOf(PROGRESS).trim()}`)

@@ -43,7 +43,7 @@ beforeAll(async () => {
     test: `"${process.execPath}" tests/run.ts`,
     package: `sh -c '[ "$1" = --libraries ] || npm pack "$@"' sh`,
   }
-  const own = { name: 'brokerkit', version: '0.5.0-dev' }
+  const own = { name: 'brokerkit', version: '0.5.0-dev', license: 'Apache-2.0' }
   await commit({
     'package.json': JSON.stringify({ ...own, type: 'module', files: ['broker'], scripts }),
     'package-lock.json': JSON.stringify({ ...own, packages: { '': own } }),
@@ -81,7 +81,19 @@ test('refuses to start while CI has listed a flaky suite', async () => {
   await execa('sh', ['-c', /type: (.*)/.exec(error!)![1]!], { cwd: project })
 })
 
-test('a failed suite of the slow lane stops the release', async () => {
+test('a soak runs a suite once for each seed, in its long form', async () => {
+  const soak = async (seed: number): Promise<string> =>
+    (await execa({ cwd: project })`${process.execPath} tests/run.ts --soak=${seed} tests/soaked`).stdout
+  const hasSeed =
+    "expect([process.env.BROKERKIT_SOAK, process.env.BROKERKIT_SEED]).toEqual(['true', expect.stringMatching(/^[78]$/)])"
+  await commit({ 'tests/soaked.test.ts': suite(hasSeed) })
+  expect(await soak(7)).toContain('1 of 1 suites are left')
+  await commit({ 'tests/soaked.test.ts': `${suite(hasSeed)}// Changed.\n` })
+  expect(await soak(7)).toContain('0 of 1 suites are left')
+  expect(await soak(8)).toContain('1 of 1 suites are left')
+})
+
+test("a failed suite of the slow lane stops the release, which does not repeat the soak's passes", async () => {
   expect(await release()).toMatchObject({ ok: false, ran: ['chaos/chaos', 'docs', 'env', 'sum'] })
 })
 

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 
 import { changedFiles, concernedBy, git } from './concerned.ts'
 import { costOf, cpuOf } from './costs.ts'
-import { unproven } from './history.ts'
+import { unproven, unsoaked } from './history.ts'
 import { isRequired, laneOf } from './lanes.ts'
 import { shortName } from './sources.ts'
 import type { Words } from './words.ts'
@@ -14,13 +14,14 @@ export const CI_BUDGET = 1900
 /** Returns the suites in the order in which they will run. `named` are the suites whose paths match the patterns. */
 export function chooseSuites(
   named: readonly string[],
-  { changedSince, ciSince, lanes, shard, resumes }: Words,
+  { changedSince, ciSince, lanes, shard, resumes, soakSeed }: Words,
 ): string[] {
   // Long suites come first, so that none of them runs alone at the end, and each shard gets its part of them.
   const chosen = named
     .filter((suite) => lanes?.includes(laneOf(suite)) !== false)
     .toSorted((a, b) => costOf(b).seconds - costOf(a).seconds || (a < b ? -1 : 1))
     .filter((_, index) => shard === undefined || index % shard.count === shard.number - 1)
+  if (soakSeed !== undefined) return unsoaked(chosen, soakSeed)
   if (resumes) return unproven(chosen)
   const since = ciSince ?? changedSince
   if (since === undefined) return chosen

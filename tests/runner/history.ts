@@ -11,7 +11,8 @@ import { ROOT, shortName, textOf } from './sources.ts'
 
 const FILE = path.join(ROOT, '.release/suites.tsv')
 /** A killed run may have left half a line. */
-const LINE = /^(?<suite>\S+)\t(?<outcome>passed|failed)\t(?<commit>[0-9a-f]{40,})\t\d+ s/gm
+const LINE =
+  /^(?<suite>\S+)\t(?<outcome>passed|failed)\t(?<commit>[0-9a-f]{40,})\t\d+ s(?:.*\tsoak (?<seed>\d+))?/gm
 
 /** Returns the suites that must still run, with earlier failures first. */
 export function unproven(suites: readonly string[]): string[] {
@@ -28,13 +29,22 @@ export function unproven(suites: readonly string[]): string[] {
   return [...left]
 }
 
+/** Returns the suites that have not passed in the soak with this seed. There a pass counts on any commit. */
+export function unsoaked(suites: readonly string[], seed: number): string[] {
+  const passed = new Set<string>()
+  for (const { groups } of textOf(FILE).matchAll(LINE))
+    if (groups!['outcome'] === 'passed' && groups!['seed'] === String(seed)) passed.add(groups!['suite']!)
+  return suites.filter((suite) => !passed.has(shortName(suite)))
+}
+
 /** Returns the function that adds a result of the present commit. */
-export function openHistory(): (result: Result) => void {
+export function openHistory(soakSeed?: number): (result: Result) => void {
   const commit = git('rev-parse', 'HEAD')
   let isEdited = changedFiles(commit).length > 0
   if (isEdited)
     throw new Error('--resume records on which commit a suite passed. Commit or stash your changes first.')
   mkdirSync(path.dirname(FILE), { recursive: true })
+  const soak = soakSeed === undefined ? '' : `\tsoak ${soakSeed}`
   return ({ suite, failures, skipped, cpu, seconds }) => {
     // Once somebody has edited the checkout, results belong to no commit.
     isEdited ||= changedFiles(commit).length > 0
@@ -42,7 +52,7 @@ export function openHistory(): (result: Result) => void {
     if (!isEdited)
       appendFileSync(
         FILE,
-        `${shortName(suite)}\t${outcome}\t${commit}\t${Math.round(seconds)} s\t${Math.round(cpu)} CPU s\n`,
+        `${shortName(suite)}\t${outcome}\t${commit}\t${Math.round(seconds)} s\t${Math.round(cpu)} CPU s${soak}\n`,
       )
   }
 }

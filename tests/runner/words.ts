@@ -13,6 +13,8 @@ export interface Words {
   /** The first part has the number 1. */
   shard?: { readonly number: number; readonly count: number }
   resumes?: true
+  /** With `resumes`: the suites run in their long form, with this seed. */
+  soakSeed?: number
   records?: true
   retries?: true
   lists?: true
@@ -39,6 +41,7 @@ export function readWords(typed: readonly string[]): Words {
     else if (name === '--maxWorkers' || name === '-w') words.workers = workersNamed(value())
     else if (word === '--runInBand' || word === '-i') words.workers = 1
     else if (word === '--resume') words.resumes = true
+    else if (name === '--soak') [words.resumes, words.soakSeed] = [true, positive(name, value())]
     else if (word === '--record') words.records = true
     else if (word === '--retry') words.retries = true
     else if (word === '--list') words.lists = true
