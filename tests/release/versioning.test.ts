@@ -23,6 +23,12 @@ test('the changelog has each release, and "Unreleased" exactly while the version
   expect(compareVersions(version, released[0]!)).toBe(isReleased ? 0 : 1)
 })
 
+test('"Before you upgrade" has at most ten bullets in each version after 0.4', () => {
+  const notes = upgradeNotes(readFileSync(path.join(ROOT, 'CHANGELOG.md'), 'utf8'), '0.4.0', version)
+  expect(notes.map((one) => one.version)).toContain('0.5.0')
+  expect(notes.filter(({ text }) => (text.match(/^ *- /gm)?.length ?? 0) > 10)).toEqual([])
+})
+
 test.each([
   ['--version', `brokerkit ${version}`],
   ['broker --version', `brokerkit ${version}`],
