@@ -37,7 +37,7 @@ export class JsonValue {
   }
 
   text(): string {
-    if (typeof this.#value !== 'string') throw this.#isNot('a text in quotes')
+    if (typeof this.#value !== 'string') throw this.#isNot('a string in quotes')
     return this.#value
   }
 

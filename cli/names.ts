@@ -18,7 +18,7 @@ export const ABSENT_TOOLS: Readonly<Record<string, string>> = {
     "it has no JVM. It runs only the classes of Kafka's tools, such as kafka.tools.GetOffsetShell, and the WordCountDemo of Streams.",
   'kafka-streams-groups':
     'its brokers have no streams groups. Streams applications use consumer groups here: kafka-consumer-groups',
-  trogdor: "it lacks Kafka's test framework. To make load, type: kafka-producer-perf-test",
+  trogdor: "it lacks Kafka's test framework. To generate load, type: kafka-producer-perf-test",
   'zookeeper-security-migration': 'its brokers use no ZooKeeper.',
 }
 

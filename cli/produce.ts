@@ -50,7 +50,7 @@ export function delimiterOf(pattern: string, name: string): RegExp {
     return new RegExp(pattern)
   } catch {
     throw new ToolError(
-      `${name} is a regular expression, and "${pattern}" is none. Put a backslash before each of ( ) [ * + ? |`,
+      `${name} is a regular expression, and "${pattern}" is not a valid one. Put a backslash before each of ( ) [ * + ? |`,
       'java.util.regex.PatternSyntaxException',
     )
   }

@@ -8,7 +8,7 @@ export const KAFKA_VERSION = '4.3.1'
 
 const OF_EVERY_TOOL: OptionTable = {
   help: { help: 'Print this text.', aliases: ['h'] },
-  version: { help: 'Print the release of Apache Kafka whose tool this one is like.' },
+  version: { help: 'Print the release of Apache Kafka that this tool is compatible with.' },
 }
 
 /** `name` is the tool's file in kafka/. A call loads only that tool. */

@@ -11,7 +11,7 @@ export const warnByDefault: Warn = (message) => process.emitWarning(message, 'Br
 
 const KINDS = {
   text: ['a string', (value) => typeof value === 'string'],
-  number: ['a number from 0 on', (value) => typeof value === 'number' && value >= 0],
+  number: ['a number of 0 or more', (value) => typeof value === 'number' && value >= 0],
   flag: ['true or false', (value) => typeof value === 'boolean'],
   function: ['a function', (value) => typeof value === 'function'],
   list: ['an array', Array.isArray],

@@ -39,7 +39,7 @@ const TLS_ADVICE: readonly (readonly [RegExp, string])[] = [
   [/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/, HINTS.needsPlainText.trim()],
   [
     /ALTNAME/,
-    'Use a name that the certificate has. To turn this check off, set ssl.endpoint.identification.algorithm to nothing.',
+    'Use a name that the certificate has. To turn this check off, set ssl.endpoint.identification.algorithm to an empty value.',
   ],
   [
     /CERT_HAS_EXPIRED|CERT_NOT_YET_VALID/,

@@ -133,7 +133,7 @@ class Transformation {
     const late = Promise.withResolvers<never>()
     let timer: NodeJS.Timeout | undefined
     const stop = (): void => {
-      const problem = `transform did not end its step within ${stopTimeoutMs} ms. The group goes on after the last committed step.`
+      const problem = `transform did not end its step within ${stopTimeoutMs} ms. The group continues after the last committed step.`
       timer = setTimeout(
         () => late.reject(new KafkaError('REQUEST_TIMED_OUT', problem)),
         Math.min(stopTimeoutMs, 2 ** 31 - 1),
@@ -166,7 +166,7 @@ class Transformation {
         if (!this.#passes(error) || performance.now() - sinceMs > GIVE_UP_AFTER_MS) throw error
         if (!isOneOf(error, ...REBALANCE))
           this.#warn(
-            `A step of transform has failed. The group goes on after the last committed step. ${String(error)}`,
+            `A step of transform has failed. The group continues after the last committed step. ${String(error)}`,
           )
         await this.#producer.close({ timeoutMs: 0 })
         this.#producer = new Producer(this.#cluster, this.#producerOptions)
@@ -230,7 +230,7 @@ class Transformation {
     if (gone !== undefined)
       throw new KafkaError(
         'UNKNOWN_TOPIC_OR_PARTITION',
-        `Topic ${gone.topic} was deleted during the step, or its right was taken away.`,
+        `Topic ${gone.topic} was deleted during the step, or the permission for it was revoked.`,
       )
   }
 

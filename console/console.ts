@@ -55,7 +55,7 @@ const NO_WATCH: Watch = {
       severity: 'warning',
       node: null,
       problem: 'The console does not look for problems',
-      cause: "The part that watches could not start. The console's log says why.",
+      cause: "The monitoring part could not start. The console's log says why.",
       why: 'The web UI shows no other problem, and no other alert is sent.',
       ...run(asTyped('npm run provision -- doctor')),
     },
@@ -73,7 +73,7 @@ export async function startConsole(
 ): Promise<RunningConsole> {
   if (isExposed(settings.web))
     throw new ConfigError(
-      `The web UI is set to listen on ${settings.web.host}, which others can reach. That needs accounts and TLS, or no accounts and a role for anonymous visitors.`,
+      `The web UI is set to listen on ${settings.web.host}, which others can reach. That needs accounts and TLS, or no accounts and a role for anonymous users.`,
     )
   const properties = { 'client.id': 'brokerkit-console', ...settings.kafka, ...secrets.kafka }
   const kafka = await clusterOptionsOf(new ClientProperties(properties))
@@ -108,7 +108,7 @@ async function startParts(
     try {
       return kept(name, await start(of(name)))
     } catch (error) {
-      logger.error({ part: name, error }, 'part cannot start; the others go on')
+      logger.error({ part: name, error }, 'part cannot start; the others continue')
       failed.push(name)
       return undefined
     }
@@ -117,7 +117,7 @@ async function startParts(
   try {
     mkdirSync(settings.stateFolder, { recursive: true, mode: 0o700 })
   } catch (error) {
-    logger.error({ error }, "the console's folder cannot be made; nothing will be kept across a restart")
+    logger.error({ error }, "the console's folder cannot be created; nothing will be kept across a restart")
   }
   // The snapshot needs no file and no port. If it fails, the settings are wrong, and there is nothing to show.
   const snapshot = kept('picture', startSnapshots(of('picture')))

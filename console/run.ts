@@ -100,7 +100,9 @@ async function serve({ settings, secrets }: Setup, logger: Logger, settingsFile?
   }
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => void stop(signal))
   // The console holds no data of the cluster. After a fault in one part, the others can still show a failure and report it.
-  process.on('uncaughtException', (error) => logger.error({ error }, 'a part has failed; the others go on'))
+  process.on('uncaughtException', (error) =>
+    logger.error({ error }, 'a part has failed; the others continue'),
+  )
   const { url } = await starting
   // No command could find the console of a local cluster whose folder was deleted.
   if (settings.place === 'local' && settingsFile !== undefined)

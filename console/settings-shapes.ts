@@ -190,7 +190,7 @@ const SETTINGS_FILE = objectOf<ConsoleSettings>(
 
 /** Only provisioning reads `setAt`. */
 const SECRETS_FILE = objectOf<ConsoleSecrets & { setAt: unknown }>({
-  key: text(`a random text of at least ${LEAST_KEY_CHARS} characters`, { minLength: LEAST_KEY_CHARS }),
+  key: text(`a random string of at least ${LEAST_KEY_CHARS} characters`, { minLength: LEAST_KEY_CHARS }),
   kafka: PROPERTIES,
   passwordHashes: mapOf(TEXT),
   channels: mapOf(TEXT),

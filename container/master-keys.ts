@@ -27,7 +27,7 @@ export function completeMasterKeys(settings: Settings, machine: Machine): string
   // The keys may be part of an image. Or they are the only copy, and a refusal would make somebody remove the container.
   if (!isMounted) {
     settings.warnings.push(
-      `The master keys in ${folder} are on no volume. Unless your image has them, they are lost with this container, and so are the encrypted records. ` +
+      `The master keys in ${folder} are not on a volume. Unless your image has them, they are lost with this container, and so are the encrypted records. ` +
         `Save them now with docker cp CONTAINER:${absolute} . and mount that copy.`,
     )
   }

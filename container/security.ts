@@ -150,7 +150,7 @@ function takeBitnamiUsers(
   }
   if (broker === undefined && withLogins.includes(interBrokerListener) && !hasBrokerLogin(settings)) {
     throw new ConfigError(
-      `Brokers log in at each other, because their listener ${interBrokerListener} uses SASL. Set KAFKA_INTER_BROKER_USER and KAFKA_INTER_BROKER_PASSWORD. There is no default password.`,
+      `Brokers log in to each other, because their listener ${interBrokerListener} uses SASL. Set KAFKA_INTER_BROKER_USER and KAFKA_INTER_BROKER_PASSWORD. There is no default password.`,
     )
   }
   return [...scram]

@@ -8,7 +8,7 @@ import type { ErrorName } from '../common/protocol/errors.ts'
 
 const DEEDS = {
   connect: 'connect to',
-  login: 'log in at',
+  login: 'log in to',
   create: 'create its topic on',
   write: 'write to',
   read: 'read from',
@@ -112,7 +112,7 @@ export function canaryProblems(
     const step = isSlow ? slowStepOf(times) : undefined
     if (step === undefined) return []
     const asked = step === 'write' || step === 'read' ? substitute : broker
-    const text = `${who} keeps needing long to ${DEEDS[step]} broker ${asked}: ${(times[step]! / 1000).toFixed(1)} s the last time${contrast}`
+    const text = `${who} repeatedly takes a long time to ${DEEDS[step]} broker ${asked}: ${(times[step]! / 1000).toFixed(1)} s the last time${contrast}`
     return [{ kind: 'canary-slow', ...common, text }]
   })
 }

@@ -53,7 +53,7 @@ export const CLIENT_ERRORS: Readonly<Record<string, readonly ClientError[]>> = {
       errors: ['UNKNOWN_TOPIC_OR_PARTITION'],
       printed: ['UnknownTopicOrPartitionException', 'not present in metadata', 'Unknown topic or partition'],
       cause:
-        'the broker knows no such topic or partition. It may have been deleted, or created again with fewer partitions.',
+        'the broker has no such topic or partition. It may have been deleted, or created again with fewer partitions.',
       fix: 'compare the name with kafka-topics --list, and create the topic if it is missing',
     },
     {
@@ -95,7 +95,7 @@ export const CLIENT_ERRORS: Readonly<Record<string, readonly ClientError[]>> = {
         'Local: Queue full',
       ],
       cause:
-        'the producer cannot reach a leader, a quota holds it back, or it sends faster than the brokers take records.',
+        'the producer cannot reach a leader, a quota holds it back, or it sends faster than the brokers accept records.',
       fix: 'run doctor, and look for its last error and its batch size in clients',
       page: 'runbooks/latency.md',
     },

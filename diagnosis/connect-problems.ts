@@ -101,7 +101,7 @@ export function connectProblems(
     ...down.map((node): Problem => ({
       kind: 'worker-down',
       node,
-      text: `the worker of Connect on node ${node.id} is not ready`,
+      text: `the Connect worker on node ${node.id} is not ready`,
       ...(isLast && { why: 'no other worker is known to be ready, so the connectors copy nothing.' }),
     })),
     ...(connectors ?? []).flatMap((one) => [...failureOf(one), ...warningProblems(one)]),

@@ -77,7 +77,7 @@ function notRepaired(
     }),
   }
   if (!hasNoCopy(damage)) {
-    const why = `broker ${holders?.join(', ')} has these records, but its bytes do not fit into this log. The partition has one good copy less.`
+    const why = `broker ${holders?.join(', ')} has these records, but its bytes do not fit into this log. The partition has one good copy fewer.`
     return {
       ...problem,
       ...(holders && { severity: 'warning', why }),

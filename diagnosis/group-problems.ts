@@ -60,7 +60,7 @@ export const MANY_GROUPS: Readonly<Record<string, string>> = {
   'group-missed': 'have missed records',
   'group-near-retention': 'will soon miss records',
   'group-beyond-end': 'have committed beyond the end of a log',
-  'group-unclear': 'were never seen to commit',
+  'group-unclear': 'have no observed commit',
   'group-still': 'are stalled',
   'group-late': 'are late',
   'queue-blocked': 'are held back by one record',
@@ -101,7 +101,7 @@ export function unclearProblem(id: string, topic: string): Problem {
     kind: 'group-unclear',
     about: id,
     names: { groups: [id], topics: [topic] },
-    text: `the group ${shownName(id)} may have unread records in ${topic}, and was never seen to commit there`,
+    text: `the group ${shownName(id)} may have unread records in ${topic}, and no commit was observed there`,
   }
 }
 

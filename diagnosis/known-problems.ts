@@ -79,7 +79,7 @@ const ENTRIES = {
     symptomOf: 'outside',
     cause:
       'the machine is off or lost, its network is cut, or its address has changed (then use set-address).',
-    why: 'if it is down, its replicas and its vote in the quorum are missing. With two of three nodes away, nothing can be written with acks=all.',
+    why: 'if it is down, its replicas and its vote in the quorum are missing. With two of three nodes down, nothing can be written with acks=all.',
     cure: (_on, { id }) =>
       fix`switch it on; it rejoins the cluster by itself. If it is lost for good: [[${PROVISION} replace-node --node ${id}]] (docs/runbooks/lost-node.md)`,
   },
@@ -188,8 +188,9 @@ const ENTRIES = {
   },
   'disk-stalled': {
     severity: 'warning',
-    cause: 'it took no writes for seconds. The volume has a fault or is overloaded, or a snapshot froze it.',
-    why: 'clients wait for seconds until other brokers take over. The broker comes back by itself when the disk works.',
+    cause:
+      'it completed no writes for several seconds. The volume has a fault or is overloaded, or a snapshot froze it.',
+    why: 'clients wait for several seconds until other brokers take over. The broker comes back by itself when the disk works.',
     cure: (on) => fix`[[${on} sudo journalctl --dmesg --lines=50]]; docs/runbooks/disks.md has more`,
   },
   'records-damaged': {
@@ -210,7 +211,7 @@ const ENTRIES = {
   'replica-incomplete': {
     severity: 'warning',
     cause: 'files were removed from a log directory.',
-    why: 'these records have one copy less.',
+    why: 'these records have one copy fewer.',
     cure: () => say('follow docs/runbooks/removed-files.md'),
   },
   'disk-damages': {
@@ -260,7 +261,7 @@ const ENTRIES = {
   },
   'topic-key-missing': {
     severity: 'critical',
-    cause: "the key's file was deleted or replaced, or the key service is away or refuses the broker.",
+    cause: "the key's file was deleted or replaced, or the key service is unavailable or refuses the broker.",
     why: 'where this node leads, clients cannot read or write the topic. Data keys in memory still work, so do not restart anything.',
     cure: () => run(`${PROVISION} master-key NAME`),
   },
@@ -319,7 +320,7 @@ const ENTRIES = {
     severity: 'warning',
     cause:
       'its files were deleted or damaged, its disk was replaced, or the member was removed from the quorum.',
-    why: 'the quorum lacks this vote, and stops without a majority of its members. Its data has no records.',
+    why: 'the quorum lacks this vote, and stops without a majority of its members. Its data contains no records.',
     cure: (_on, { id }) => run(`${PROVISION} replace-node --node ${id}`),
   },
   'quorum-down': {
@@ -332,7 +333,7 @@ const ENTRIES = {
     severity: 'critical',
     symptomOf: 'quorum',
     cause: 'most members are down, cut off from each other, or without their data.',
-    why: 'no leader can be elected and no topic changed. A partition takes writes only while all its in-sync replicas run, so do not stop any broker.',
+    why: 'no leader can be elected and no topic changed. A partition accepts writes only while all its in-sync replicas run, so do not stop any broker.',
     cure: (on) => run(`${on} sudo tail -n 20 /home/kafka/kafka/quorum.log`),
   },
   'quorum-member-unwell': {
@@ -543,7 +544,7 @@ const ENTRIES = {
     severity: 'warning',
     cause:
       "the number was lowered while the broker's folder still had partitions. The node runs it so that they stay online.",
-    why: "the node's memory is shared out for fewer brokers, so the service can reach its limit.",
+    why: "the node's memory is sized for fewer brokers, so the service can reach its limit.",
     cure: (_on, { host }) => run(`${PROVISION} set-brokers ${host?.processes ?? 1}`),
   },
   'release-missing': {
@@ -707,7 +708,7 @@ const ENTRIES = {
   'leaders-changed': {
     severity: 'warning',
     symptomOf: 'broker',
-    cause: 'its broker was away for a moment, was too slow for the quorum, or is short of disk space.',
+    cause: 'its broker was briefly unavailable, was too slow for the quorum, or is short of disk space.',
     why: 'clients had to find the new leaders. Once is harmless. If it happens again, something is wrong.',
     cure: (_on, { id }) => run(`${LOGS} --node ${id}`),
   },
@@ -721,8 +722,8 @@ const ENTRIES = {
   },
   'state-nearly-full': {
     severity: 'warning',
-    cause: 'the broker keeps each entry until it expires, and more have come than gone.',
-    why: 'at its limit, the broker takes no new entries.',
+    cause: 'the broker keeps each entry until it expires, and entries are added faster than they expire.',
+    why: 'at its limit, the broker accepts no new entries.',
     cure: () => say('see docs/sizing.md, "What clients leave behind"'),
   },
   'canary-fails': {
@@ -820,7 +821,7 @@ const ENTRIES = {
   },
   'queue-dead-letters-fail': {
     severity: 'warning',
-    cause: 'the topic of its dead letters is missing, or takes no records.',
+    cause: 'the topic of its dead letters is missing, or accepts no records.',
     why: 'these records stay in the queue, and soon hold back all later ones. The broker keeps trying.',
     cure: () => say('repair the topic of its dead letters (docs/runbooks/queues.md)'),
   },
@@ -840,7 +841,7 @@ const ENTRIES = {
   'group-still': {
     severity: 'warning',
     cause: 'a consumer hangs, keeps failing on the same record, or does not commit.',
-    why: 'its records wait. Once retention deletes them, the group has lost them.',
+    why: 'its records are waiting. Once retention deletes them, the group has lost them.',
     cure: () => say('read the log of the consumer'),
   },
   'group-late': {
@@ -867,7 +868,7 @@ const ENTRIES = {
   'schemas-unreadable': {
     severity: 'warning',
     cause: 'most likely another program has written to the topic _schemas.',
-    why: 'the registry serves the schemas that it has, but takes no new one. The record may be a schema that clients need.',
+    why: 'the registry serves the schemas that it has, but accepts no new ones. The record may be a schema that clients need.',
     cure: () => run(`${PROVISION} doctor`),
   },
   'mirror-late-writes': {
@@ -924,7 +925,7 @@ const ENTRIES = {
   },
   'check-failed': {
     severity: 'warning',
-    cause: 'the check cannot get its facts, or brokerkit has a bug.',
+    cause: 'the check cannot get its data, or brokerkit has a bug.',
     why: 'problems in this area are not found, and their alerts do not end. The other checks continue.',
     cure: () => say('if the error does not explain it, report it as a bug'),
   },
@@ -945,7 +946,7 @@ const ENTRIES = {
   },
   'channel-broken': {
     severity: 'notice',
-    cause: 'its URL or key is wrong, the service is down, or the node has no way out to it.',
+    cause: 'its URL or key is wrong, the service is down, or the node cannot reach it.',
     why: 'alerts through this channel come late or never.',
     cure: () => run(`${PROVISION} alert-test`),
   },
@@ -990,7 +991,7 @@ const ENTRIES = {
   'run-unfinished': {
     severity: 'notice',
     cause: 'the run was interrupted, has failed, or is still running.',
-    why: 'some nodes may have its changes, and others not.',
+    why: 'some nodes may have its changes, and others may not.',
     cure: () => fix`run the same command again in its checkout, or there: [[${APPLY}]]`,
   },
   drift: {

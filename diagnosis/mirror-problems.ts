@@ -89,7 +89,7 @@ function namesText([first, ...others]: readonly string[]): string {
 
 /** One line for `status`. */
 export function mirrorText(status: MirrorStatus | null): string {
-  if (status === null) return 'the lag is not known, because no mirror tells it'
+  if (status === null) return 'the lag is not known, because no mirror reports it'
   const topics = mirroredTopics(status)
   if (topics.length === 0) return 'no topic is mirrored'
   const lag = topics.reduce((sum, one) => sum + one.lag, 0)

@@ -84,7 +84,7 @@ function reasonOf(
     return {
       text: 'its broker is shutting down',
       isSymptom: true,
-      cause: 'it has met an error, or was told to stop.',
+      cause: 'it hit an error, or was told to stop.',
     }
   if (state === 'stopped') return { text: 'its broker is stopped', ...like('broker-down') }
   if (state === 'starting') return { text: 'its broker is starting', ...like('broker-not-registered') }

@@ -86,7 +86,7 @@ function onThisMachine(folder: string, node: NamedNode | undefined): Differences
     'partitions-under-replicated': wait,
     'replicas-on-one-node': { severity: 'notice' },
     'leaders-changed': {
-      cause: 'its broker was away for a moment, or this machine was asleep or overloaded.',
+      cause: 'its broker was briefly unavailable, or this machine was asleep or overloaded.',
       ...run(log),
     },
     'disk-full': full,
@@ -134,7 +134,7 @@ function withOtherKafka(target: ToolTarget, { id, address }: NamedNode): Differe
     'partitions-under-replicated': run(tool('kafka-topics', '--describe --under-replicated-partitions')),
     'extra-broker-missing': { cause: 'it has ended or is starting.', ...say(log) },
     'replicas-on-one-node': say('move one of them to another node with kafka-reassign-partitions'),
-    'leaders-changed': { cause: 'its broker was away for a moment, or was restarted.', ...say(log) },
+    'leaders-changed': { cause: 'its broker was briefly unavailable, or was restarted.', ...say(log) },
     'unclean-election': say('compare the records with the logs of the producers'),
     'disk-full': { cause: 'records or other files fill the file system.', why: full, ...freeSpace },
     'disk-below-reserve': freeSpace,

@@ -20,7 +20,7 @@ export function alarmProblems(alarm: string | undefined, differing?: number): Pr
   const who =
     differing === undefined
       ? 'members disagree'
-      : `the member on node ${differing} has other data than the rest`
+      : `the member on node ${differing} has different data from the rest`
   return [{ kind: 'quorum-corrupt', text: `the quorum refuses changes: ${who} (alarm CORRUPT)` }]
 }
 

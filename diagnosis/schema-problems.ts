@@ -45,7 +45,7 @@ export function unreadableSchemas(
           about: 'deleted',
           text: `the schema registry lacks the first records of _schemas: ${reason}`,
           cause: 'most likely its files were removed from all replicas.',
-          why: 'the registry serves the remaining schemas, but takes no new one. Consumers cannot decode records with a lost schema.',
+          why: 'the registry serves the remaining schemas, but accepts no new ones. Consumers cannot decode records with a lost schema.',
           ...fix`if the cluster has a bucket, restore the topic: docs/runbooks/removed-files.md#schemas-are-lost. Otherwise continue with the remaining schemas, which deletes nothing: [[${verb('schemas rewrite --accept-loss')}]]`,
         }
       : {

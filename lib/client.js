@@ -2502,7 +2502,7 @@ async function bearerLoginOf(properties, options, environment) {
     if (!BEARER_TOKEN.test(token))
       throw new KafkaError(
         "SASL_AUTHENTICATION_FAILED",
-        `${ENDPOINT} has given something that is not a token.`
+        `${ENDPOINT} has returned something that is not a token.`
       );
     return { mechanism: "OAUTHBEARER", token, extensions };
   };
@@ -3004,7 +3004,7 @@ function editDistance(from, to) {
 var warnByDefault = (message) => process.emitWarning(message, "BrokerkitWarning");
 var KINDS = {
   text: ["a string", (value) => typeof value === "string"],
-  number: ["a number from 0 on", (value) => typeof value === "number" && value >= 0],
+  number: ["a number of 0 or more", (value) => typeof value === "number" && value >= 0],
   flag: ["true or false", (value) => typeof value === "boolean"],
   function: ["a function", (value) => typeof value === "function"],
   list: ["an array", Array.isArray],
@@ -3336,7 +3336,7 @@ var TLS_ADVICE = [
   [/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/, HINTS.needsPlainText.trim()],
   [
     /ALTNAME/,
-    "Use a name that the certificate has. To turn this check off, set ssl.endpoint.identification.algorithm to nothing."
+    "Use a name that the certificate has. To turn this check off, set ssl.endpoint.identification.algorithm to an empty value."
   ],
   [
     /CERT_HAS_EXPIRED|CERT_NOT_YET_VALID/,
@@ -5920,7 +5920,7 @@ var Accumulator = class {
     const missing = count === 0 ? `Topic ${topic.name}` : `Partition ${entry.partition} of topic ${topic.name} with partition count ${count} is`;
     return new KafkaError(
       "REQUEST_TIMED_OUT",
-      topic.knows(entry) ? `The producer's ${bufferBytes} bytes of buffer.memory stayed full for ${maxBlockMs} ms. The brokers take records more slowly than they come.` : `${missing} not present in metadata after ${maxBlockMs} ms. ${topic.problem ?? ""}`.trim()
+      topic.knows(entry) ? `The producer's ${bufferBytes} bytes of buffer.memory stayed full for ${maxBlockMs} ms. The brokers accept records more slowly than they are sent.` : `${missing} not present in metadata after ${maxBlockMs} ms. ${topic.problem ?? ""}`.trim()
     );
   }
 };
@@ -7893,7 +7893,7 @@ var NewPartitions = class {
   }
 };
 function madeAgain({ topic, name }) {
-  return `Topic ${topic} was deleted and made again. Reading ${name} from its beginning.`;
+  return `Topic ${topic} was deleted and recreated. Reading ${name} from its beginning.`;
 }
 
 // client/consumer/topic-watch.ts
@@ -7971,7 +7971,7 @@ var TopicWatch = class {
     if (this.#hasWarned || this.#background.cluster.settings.onRetry !== void 0) return;
     if (performance.now() - this.failsSinceMs < WARN_AFTER_MS) return;
     this.#hasWarned = true;
-    this.#background.warn(`The consumer reaches no broker, and tries on. ${text}`);
+    this.#background.warn(`The consumer cannot reach any broker, and keeps trying. ${text}`);
   }
   #reportMissing(names) {
     const missing = /* @__PURE__ */ new Set();
@@ -9003,7 +9003,7 @@ var Commits = class {
     }
     if (interruption === void 0)
       tell(
-        progress.unfinished > 0 ? "The program has not finished them: it has left a loop early, a callback has not succeeded, or a record is unread. If it ends like this, the group will read them again." : "The program has read them, so they are committed if it ends by itself with exit code 0, even after an error that it has caught. They come again after a signal, an abort or process.exit(), or if the group has other members."
+        progress.unfinished > 0 ? "The program has not finished them: it has left a loop early, a callback has not succeeded, or a record is unread. If it ends like this, the group will read them again." : "The program has read them, so they are committed if it ends by itself with exit code 0, even after an error that it has caught. They are delivered again after a signal, an abort or process.exit(), or if the group has other members."
       );
     const notes = tries.map(noteOf);
     const positions = inHand.map(({ topic, partition, position, epoch }, index) => ({
@@ -11095,7 +11095,7 @@ var Retries = class {
     if (failed?.timer !== void 0) return this.#pause(batch, records);
     if (batch.count === 1 && history?.letters.includes(offset))
       return this.#background.warn(
-        `The record at ${placeOfBatch(batch)} is in topic ${this.#letters.topic} already. The consumer goes on after it.`
+        `The record at ${placeOfBatch(batch)} is in topic ${this.#letters.topic} already. The consumer continues after it.`
       );
     if (failed !== void 0) history.failed = void 0;
     try {
@@ -11110,7 +11110,7 @@ var Retries = class {
       else if (next === "split") {
         this.#open(reader).split = { from: offset, to: records.at(-1).offset };
         this.#readers.putBack(batch, records);
-        this.#background.warn(`${failure} Its records now come one by one.`);
+        this.#background.warn(`${failure} Its records are now delivered one by one.`);
       } else if (this.#state.isClosing() && (this.#options.retry ?? this.#letters) !== void 0) {
         this.#readers.putBack(batch);
         this.#background.warn(
@@ -11154,7 +11154,7 @@ var Retries = class {
     }, waitMs);
     history.failed = { offset, count, attempts, timer };
     this.#pause(batch, records);
-    this.#background.warn(`${failure} The ${count === 1 ? "record" : "batch"} comes again in ${waitMs} ms.`);
+    this.#background.warn(`${failure} The ${count === 1 ? "record" : "batch"} is retried in ${waitMs} ms.`);
   }
   #pause(batch, records) {
     this.#readers.putBack(batch, records);
@@ -11237,7 +11237,9 @@ function runSettingsOf(owner, handler, options, { autoCommit, maxPollRecords }, 
   const { maxRecords = maxPollRecords, maxWaitMs = 0 } = isBatch ? given2 : { maxRecords: 1 };
   for (const [name, value] of Object.entries({ concurrency, maxRecords }))
     if (value < 1 || value !== Math.floor(value))
-      throw new RangeError(`The option ${name} of ${owner} is ${value}. It must be a whole number from 1 on.`);
+      throw new RangeError(
+        `The option ${name} of ${owner} is ${value}. It must be a whole number of 1 or more.`
+      );
   if (maxWaitMs > MAX_TIMER_MS6)
     throw new RangeError(
       `The option maxWaitMs of ${owner} is ${maxWaitMs}. It must be at most ${MAX_TIMER_MS6}.`
@@ -11333,7 +11335,7 @@ var Consumer = class {
     for (const one of partitions) {
       if (!one.topic || !Number.isInteger(one.partition) || one.partition < 0)
         throw new RangeError(
-          `${partitionName(one)} is no partition. It needs a topic and a number from 0 on.`
+          `${partitionName(one)} is not a valid partition. It needs a topic and a number of 0 or more.`
         );
       if (one.offset !== void 0) checkPlace(one, one.offset);
     }
@@ -11607,7 +11609,7 @@ var Consumer = class {
     const [background, commits, loop] = [this.#background, this.#commits, this.#loop];
     let late;
     const giveUp = () => {
-      late = new KafkaError("REQUEST_TIMED_OUT", `No coordinator took it within ${timeoutMs} ms.`);
+      late = new KafkaError("REQUEST_TIMED_OUT", `No coordinator accepted it within ${timeoutMs} ms.`);
       background.stop();
     };
     const timer = setTimeout(giveUp, Math.min(timeoutMs, 2 ** 31 - 1));
@@ -11674,7 +11676,7 @@ var Consumer = class {
     }
     const reason = `the application has not polled for ${maxPollIntervalMs} ms`;
     const slow = this.#loop?.running[0];
-    const advice = slow ? `The handler still has ${placeOfBatch(slow.batch)}, which will come again. Give its calls a timeout, as in fetch(url, { signal: AbortSignal.timeout(ms) }), or raise maxPollIntervalMs.` : "Raise max.poll.interval.ms or lower max.poll.records.";
+    const advice = slow ? `The handler still has ${placeOfBatch(slow.batch)}, which will be delivered again. Give its calls a timeout, as in fetch(url, { signal: AbortSignal.timeout(ms) }), or raise maxPollIntervalMs.` : "Raise max.poll.interval.ms or lower max.poll.records.";
     this.#background.warn(`Leaving group ${groupId}, because ${reason}. ${advice}`);
     await this.#member?.leave(reason);
   }
@@ -11696,7 +11698,7 @@ function checkPlace(partition, place) {
 function checkOffset(partition, offset) {
   if (!Number.isSafeInteger(offset) || offset < 0)
     throw new RangeError(
-      `${(0, import_node_util7.inspect)(offset)} is no offset for ${partitionName(partition)}. It must be a whole number from 0 on.`
+      `${(0, import_node_util7.inspect)(offset)} is not a valid offset for ${partitionName(partition)}. It must be a whole number of 0 or more.`
     );
 }
 
@@ -12344,7 +12346,7 @@ init_errors();
 var RENEW_AFTER2 = 1 / 3;
 var EXPIRED = new KafkaError(
   "INVALID_RECORD_STATE",
-  "The lock has run out. Finish or renew records sooner, or raise the group's share.record.lock.duration.ms."
+  "The lock has expired. Finish or renew records sooner, or raise the group's share.record.lock.duration.ms."
 );
 var Locks = class {
   #events;
@@ -13390,7 +13392,7 @@ var Transformation = class {
     const late = withResolvers();
     let timer;
     const stop = () => {
-      const problem = `transform did not end its step within ${stopTimeoutMs} ms. The group goes on after the last committed step.`;
+      const problem = `transform did not end its step within ${stopTimeoutMs} ms. The group continues after the last committed step.`;
       timer = setTimeout(
         () => late.reject(new KafkaError("REQUEST_TIMED_OUT", problem)),
         Math.min(stopTimeoutMs, 2 ** 31 - 1)
@@ -13420,7 +13422,7 @@ var Transformation = class {
         if (!this.#passes(error) || performance.now() - sinceMs > GIVE_UP_AFTER_MS) throw error;
         if (!isOneOf(error, ...REBALANCE))
           this.#warn(
-            `A step of transform has failed. The group goes on after the last committed step. ${String(error)}`
+            `A step of transform has failed. The group continues after the last committed step. ${String(error)}`
           );
         await this.#producer.close({ timeoutMs: 0 });
         this.#producer = new Producer(this.#cluster, this.#producerOptions);
@@ -13477,7 +13479,7 @@ var Transformation = class {
     if (gone !== void 0)
       throw new KafkaError(
         "UNKNOWN_TOPIC_OR_PARTITION",
-        `Topic ${gone.topic} was deleted during the step, or its right was taken away.`
+        `Topic ${gone.topic} was deleted during the step, or the permission for it was revoked.`
       );
   }
   /** One of these records has a result that cannot be written. */
@@ -14904,7 +14906,7 @@ function tokenOf(token) {
 }
 function toWire(principal) {
   const colon = principal.indexOf(":");
-  if (colon < 0) throw new RangeError(`"${principal}" is no principal. Write User:${principal}.`);
+  if (colon < 0) throw new RangeError(`"${principal}" is not a valid principal. Write User:${principal}.`);
   return { principalType: principal.slice(0, colon), principalName: principal.slice(colon + 1) };
 }
 function fromWire({ principalType, principalName }) {

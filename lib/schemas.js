@@ -1139,7 +1139,7 @@ function missingSymbols(reader, writer) {
 }
 function missingDefault(field) {
   if (field.default !== void 0 && isValidDefault(field)) return void 0;
-  const lack = field.default === void 0 ? "has no default" : `has a default that is no ${describe(field.type)}`;
+  const lack = field.default === void 0 ? "has no default" : `has a default that is not a valid ${describe(field.type)}`;
   return fault(
     "READER_FIELD_MISSING_DEFAULT_VALUE",
     `The writer lacks the field ${field.name}, and the reader's field ${lack}.`,
@@ -1974,7 +1974,7 @@ function optionalText(json2, key) {
   return typeof value === "string" ? value : void 0;
 }
 function textAt(json2, key, place) {
-  return optionalText(json2, key) ?? fail(place, `"${key}" is ${quoted(json2.get(key))}. It must be a text in quotes`);
+  return optionalText(json2, key) ?? fail(place, `"${key}" is ${quoted(json2.get(key))}. It must be a string in quotes`);
 }
 function listAt(json2, key, place) {
   const value = json2.get(key);
@@ -2145,7 +2145,7 @@ __export(avro_exports, {
 });
 function rootOf(schema) {
   if (schema instanceof AvroSchema) return schema.root;
-  throw new SchemaError(`An Avro schema does not go with a schema of the type ${schema.type}.`);
+  throw new SchemaError(`An Avro schema is not compatible with a schema of the type ${schema.type}.`);
 }
 function codecOf(writer, reader, warn) {
   const { dropped, rounded } = changesOf(reader, writer);
@@ -2713,7 +2713,7 @@ var init_decode2 = __esm({
           const tag = this.#tag();
           if (tag === (8 | slot.key.wireType)) key = this.#scalar(slot.key);
           else if (tag === (16 | slot.wireType)) value = this.#item(slot, value, depth);
-          else throw new Misfit2("has an entry that is no key and value of its types.");
+          else throw new Misfit2("has an entry that is not a key and a value of its types.");
         }
         this.#end = outerEnd;
         value ??= slot.message === void 0 ? zeroOf(slot) : this.#empty(layoutOf(slot.message));
@@ -3443,7 +3443,7 @@ var init_codec = __esm({
           throw new DataError("The schema has no message, so it cannot write a record.");
         if (this.#withoutMaps !== void 0 && this.#withoutMaps !== this.message)
           this.#warn?.(
-            `Confluent's JavaScript client takes each ${this.message.typeName} for a ${this.#withoutMaps.typeName}, and its Java client may do so too. ${BEFORE_MAPS}`
+            `Confluent's JavaScript client mistakes each ${this.message.typeName} for a ${this.#withoutMaps.typeName}, and its Java client may do so too. ${BEFORE_MAPS}`
           );
         try {
           const body = new Encoder(this.#writer.registry, isJson, this.#warn).write(this.message, value);
@@ -3940,7 +3940,7 @@ function applyOption(option, source, names2, registry) {
           known.map((other) => other.name)
         );
         fail2(
-          `is unknown. ${near === void 0 ? "The name of a custom option stands in parentheses." : `Did you mean ${near}?`}`
+          `is unknown. ${near === void 0 ? "The name of a custom option must be in parentheses." : `Did you mean ${near}?`}`
         );
       }
     }
@@ -3960,7 +3960,7 @@ function applyOption(option, source, names2, registry) {
   try {
     (0, import_txtpb.mergeFromText)(optionsType, options, text, { registry });
   } catch (error) {
-    fail2(`has a wrong value: ${error.message.slice(0, 200)}.`);
+    fail2(`has an invalid value: ${error.message.slice(0, 200)}.`);
   }
 }
 function textNameOf(field) {
@@ -4592,10 +4592,7 @@ function checkRules(source, names2) {
     const { name, number: number2, label, type: type2, options } = field;
     const that = (isRight, rest) => check(isRight, field, `The field ${name} ${rest}`);
     that(number2 >= 1 && number2 <= MAX_FIELD_NUMBER, `has the number ${number2}. Use 1 to ${MAX_FIELD_NUMBER}.`);
-    that(
-      number2 < 19e3 || number2 > 19999,
-      `has the number ${number2}. Protobuf keeps 19000 to 19999 for itself.`
-    );
+    that(number2 < 19e3 || number2 > 19999, `has the number ${number2}. Protobuf reserves 19000 to 19999.`);
     that(
       label !== Label2.REQUIRED || syntax === "proto2",
       "is required, which only proto2 allows. Remove that word."
@@ -4794,7 +4791,7 @@ function readFile(text, references) {
       const fail2 = (sentences) => source2.fail(source2.importPlaces[index], sentences);
       if (imports.indexOf(name) < index) fail2(`The schema imports ${name} twice.`);
       if (chain.includes(name))
-        fail2(`The imports form a circle: ${[...chain.slice(chain.indexOf(name)), name].join(", ")}.`);
+        fail2(`The imports form a cycle: ${[...chain.slice(chain.indexOf(name)), name].join(", ")}.`);
       if (chain.length > MAX_IMPORT_DEPTH) fail2(`The imports are more than ${MAX_IMPORT_DEPTH} files deep.`);
       if (done.has(name)) continue;
       const wellKnown2 = WELL_KNOWN_FILES.get(name);
@@ -5614,13 +5611,13 @@ function otherType(written, read2) {
   if (read2 === "")
     return words(
       "TYPE_NARROWED",
-      `The writer may write the type ${written}, and the reader takes no value here.`,
+      `The writer may write the type ${written}, and the reader accepts no value here.`,
       `Allow the type ${written}.`,
       "Do not allow a value here."
     );
   return words(
     written === "number" && read2.includes("integer") ? "TYPE_NARROWED" : "TYPE_CHANGED",
-    `The writer may write the type ${written}, and the reader takes only ${read2}.`,
+    `The writer may write the type ${written}, and the reader accepts only ${read2}.`,
     `Keep the type ${written} too, or use a new property for the new type.`,
     `Keep the type ${read2}, and use a new property for the new type.`
   );
@@ -5630,13 +5627,13 @@ function lostValues(values2) {
     "ENUM_ARRAY_NARROWED",
     `The writer may write ${values2}, and the reader refuses that.`,
     `Keep allowing ${values2}.`,
-    `Do not allow ${values2} before all consumers take it.`
+    `Do not allow ${values2} before all consumers accept it.`
   );
 }
 function noChoice(keyword) {
   return words(
     "SUM_TYPE_NARROWED",
-    `No schema in the reader's ${keyword} takes all that the writer may write here.`,
+    `No schema in the reader's ${keyword} accepts everything that the writer may write here.`,
     `Keep each schema of ${keyword}, and only add new ones.`,
     `Do not add a schema to ${keyword} before all consumers have it.`
   );
@@ -5677,7 +5674,7 @@ function notCompared(reason) {
   const remedy = "Keep this part as it was. If you know that the change is safe, register it while the compatibility is NONE.";
   return words(
     "CHANGE_NOT_COMPARED",
-    `${reason} So it is unknown whether the reader takes all records of the writer.`,
+    `${reason} So it is unknown whether the reader accepts all records of the writer.`,
     remedy,
     remedy
   );
@@ -6387,13 +6384,13 @@ function readKeywords(node, schema, place, draft, nodeOf) {
   set("required", read2("required", names2));
   const isOldTuple = Array.isArray(schema.get("items"));
   if (isOldTuple && (draft === 2020 || schema.has("prefixItems")))
-    wrong(`${place}/items`, schema.get("items"), "one schema. The array belongs into prefixItems");
+    wrong(`${place}/items`, schema.get("items"), "one schema. The array belongs in prefixItems");
   for (const keyword of SINGLE_NODES)
     set(keyword, read2(keyword === "items" && isOldTuple ? "additionalItems" : keyword, nodeOf));
   for (const keyword of NODE_LISTS) {
     set(keyword, read2(keyword === "prefixItems" && isOldTuple ? "items" : keyword, listOf2(nodeOf)));
     if (keyword !== "prefixItems" && node[keyword]?.length === 0)
-      wrong(place + pointerStep(keyword), [], "an array with a schema or more");
+      wrong(place + pointerStep(keyword), [], "an array of one or more schemas");
   }
   set("properties", read2("properties", mapOf(nodeOf)));
   const patterned = read2("patternProperties", mapOf(nodeOf));
@@ -7750,7 +7747,7 @@ async function bearerLoginOf(properties, options, environment) {
     if (!BEARER_TOKEN.test(token))
       throw new import_errors3.KafkaError(
         "SASL_AUTHENTICATION_FAILED",
-        `${ENDPOINT} has given something that is not a token.`
+        `${ENDPOINT} has returned something that is not a token.`
       );
     return { mechanism: "OAUTHBEARER", token, extensions };
   };
@@ -7973,7 +7970,7 @@ init_nearest_key();
 var warnByDefault = (message) => process.emitWarning(message, "BrokerkitWarning");
 var KINDS3 = {
   text: ["a string", (value) => typeof value === "string"],
-  number: ["a number from 0 on", (value) => typeof value === "number" && value >= 0],
+  number: ["a number of 0 or more", (value) => typeof value === "number" && value >= 0],
   flag: ["true or false", (value) => typeof value === "boolean"],
   function: ["a function", (value) => typeof value === "function"],
   list: ["an array", Array.isArray],
@@ -8459,7 +8456,7 @@ async function parseWithReferences(registry, { type: type2, text, references }, 
         throw new SchemaError(`The schema has more than ${MAX_REFERENCES} references.`);
       if (names2.has(name)) {
         warn?.(
-          `The schema's references name ${name} in two different ways, and only the first one counts. Use the same version in all references.`
+          `The schema's references name ${name} in two different ways, and only the first one is used. Use the same version in all references.`
         );
         continue;
       }
@@ -8585,7 +8582,7 @@ async function writerOf2(registry, type2, options, destination, signal) {
 }
 function ownSchemaOf(registry, type2, { schema, references = [], onWarning }, signal) {
   const withText = (given, list = [], depth = 0) => {
-    if (depth > MAX_REFERENCE_DEPTH) throw new SchemaError("The references of the schema form a circle.");
+    if (depth > MAX_REFERENCE_DEPTH) throw new SchemaError("The references of the schema form a cycle.");
     return {
       text: textOf3(given),
       references: list.map(
@@ -8961,7 +8958,7 @@ var SchemaSerde = class {
     const { schema, useLatest, id, part = "value" } = this.#options;
     if (schema === void 0 && id === void 0 && !useLatest)
       throw new TypeError(
-        "This serde only reads. To write, give it one of the options schema, useLatest and id."
+        "This serde is read-only. To write, give it one of the options schema, useLatest and id."
       );
     return writerOf2(this.#registry, this.#type, this.#options, { topic, part });
   }

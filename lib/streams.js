@@ -247,7 +247,7 @@ function msOf(duration, what, minMs = 0) {
   const ms = typeof duration === "number" ? duration : durationOf(duration) ?? Number.NaN;
   if (Number.isSafeInteger(ms) && ms >= minMs) return ms;
   throw new RangeError(
-    `${what} is ${(0, import_node_util.inspect)(duration)}. It must be at least ${minMs} ms: a whole number of milliseconds, or a text such as '500ms', '10s', '5m', '1h' or '7d'.`
+    `${what} is ${(0, import_node_util.inspect)(duration)}. It must be at least ${minMs} ms: a whole number of milliseconds, or a string such as '500ms', '10s', '5m', '1h' or '7d'.`
   );
 }
 
@@ -1691,11 +1691,11 @@ function refusePromise(method, result) {
     return result;
   if (import_node_util4.types.isPromise(result)) result.catch(() => {
   });
-  throw new StreamsError(`The function of ${method}() gave a promise. ${USE_MAP_ASYNC}`);
+  throw new StreamsError(`The function of ${method}() returned a promise. ${USE_MAP_ASYNC}`);
 }
 function checkResult(method, result) {
   if (result === void 0)
-    throw new TypeError(`The function of ${method}() gave undefined. Return a value, or null for none.`);
+    throw new TypeError(`The function of ${method}() returned undefined. Return a value, or null for none.`);
   return refusePromise(method, result);
 }
 function synchronous(method, given, self) {
@@ -2307,11 +2307,11 @@ var ProcessorStep = class {
         };
         if (row.key === firing?.key && row.value <= firing.value)
           throw new RangeError(
-            `The timer of ${shown(key)} would fire without end. Set it to a time after ${plan.timeOf(firing)}.`
+            `The timer of ${shown(key)} would fire endlessly. Set it to a time after ${plan.timeOf(firing)}.`
           );
         if (this.#method === "processValues" && !(0, import_node_util5.isDeepStrictEqual)(key, this.#inHand?.key))
           throw new StreamsError(
-            "processValues() can set a timer only for the key in hand. Use process() for other keys."
+            "processValues() can set a timer only for the current key. Use process() for other keys."
           );
         rows.put(row);
       },
@@ -2367,7 +2367,9 @@ function branch(branches) {
 function withPair(method, { timestamp, headers }, pair) {
   const { key, value } = Object(checkResult(method, pair));
   if (key === void 0 || value === void 0)
-    throw new TypeError(`The function of ${method}() must give { key, value }, but gave ${shown(pair)}.`);
+    throw new TypeError(
+      `The function of ${method}() must return { key, value }, but returned ${shown(pair)}.`
+    );
   return recordOf(checkResult(method, key), checkResult(method, value), timestamp, headers);
 }
 function listOf(method, list) {
@@ -4832,7 +4834,9 @@ function decoded(source, input, onFailure, partition) {
     if (source.timestamp !== void 0)
       record.timestamp = value === null ? Math.max(0, partition?.timeMs ?? input.timestamp) : source.timestamp(record);
     if (!Number.isSafeInteger(record.timestamp) || record.timestamp < 0)
-      throw new RangeError(`${(0, import_node_util6.inspect)(record.timestamp)} is no whole number of milliseconds since the epoch.`);
+      throw new RangeError(
+        `${(0, import_node_util6.inspect)(record.timestamp)} is not a whole number of milliseconds since the epoch.`
+      );
     if (partition !== void 0 && record.timestamp > partition.timeMs)
       partition.checkTime?.(record.timestamp, input);
     return record;
@@ -5560,7 +5564,7 @@ var StoreHistory = class {
       return void 0;
     const harm = store.wholeTopics.length === 0 ? "" : " It is computed from a table, so it can differ from that table until a reset.";
     if (!entries.some(({ topic, steps }) => store.topics.includes(topic) && steps.includes(store.fingerprint)))
-      return `Store ${store.plan.name} was filled by other steps than it has before it now, so it would mix old and new results.${harm}`;
+      return `Store ${store.plan.name} was filled by different steps from those that precede it now, so it would mix old and new results.${harm}`;
     this.#settings.warn(
       `Store ${store.plan.name} was also filled by another version of the topology, as in a rollback. It continues with the results of both.${harm}`
     );
@@ -5770,7 +5774,7 @@ ${this.resetAdvice}`
       const [name, shape] = shapeMark(store);
       if (!missing.includes(topic) && (marks.get(name) ?? shape) !== shape)
         throw new StreamsError(
-          `The topology has changed. It wants ${store.shape} in store ${store.name}, and the stored rows have another kind or window size. Undo the change, or give the store a new name. ${this.resetAdvice}`
+          `The topology has changed. It expects ${store.shape} in store ${store.name}, and the stored rows have a different kind or window size. Undo the change, or give the store a new name. ${this.resetAdvice}`
         );
       const stored = missing.includes(topic) ? 0 : marks.get(formatMark(store)[0]) ?? 0;
       for (const [index, wanted] of (store.formats ?? []).entries()) {
@@ -5778,7 +5782,7 @@ ${this.resetAdvice}`
         if (had === wanted || [had, wanted].includes("unknown") || `${part} ${had} ${wanted}` === "values text json")
           continue;
         throw new StreamsError(
-          `The topology has changed. The ${part} in store ${store.name} were written as ${had}, and it wants ${wanted}. Undo the change of the serde, or give the store a new name. ${this.resetAdvice}`
+          `The topology has changed. The ${part} in store ${store.name} were written as ${had}, and it expects ${wanted}. Undo the change of the serde, or give the store a new name. ${this.resetAdvice}`
         );
       }
     }
@@ -6899,7 +6903,7 @@ var Placement = class {
     );
     if (stray === void 0 || other === void 0) return;
     throw new StreamsError(
-      `The key at ${stray} is in another partition than topic ${other.name} has for it, so their records would miss each other. Its producer has another partitioner than Java's, such as the default of librdkafka. Read that topic with stream(\u2026).repartition(), and add .toTable() for a table.`
+      `The key at ${stray} is not in the partition that topic ${other.name} uses for it, so their records would miss each other. Its producer has a different partitioner from Java's, such as the default of librdkafka. Read that topic with stream(\u2026).repartition(), and add .toTable() for a table.`
     );
   }
 };
@@ -8382,7 +8386,7 @@ var CapturedInput = class {
     const { topics } = this.#around;
     if (topics.countOf(this.topic) !== this.#partitions)
       throw new StreamsError(
-        `Topic ${this.topic} has got more partitions, so the changes of a row may no longer be in order. ${this.#confirmAdvice("the application had read all changes before that")}${refillAdvice(tableOfTopic(this.topic))} ${topics.resetAdvice}`
+        `Topic ${this.topic} has gained partitions, so the changes of a row may no longer be in order. ${this.#confirmAdvice("the application had read all changes before that")}${refillAdvice(tableOfTopic(this.topic))} ${topics.resetAdvice}`
       );
     this.#skipTo(offset);
     if (waiting === void 0 && lag === 0) this.#currentMs = Date.now();
@@ -9335,7 +9339,7 @@ var Worker = class {
     this.#reportStraggler(shift);
     if (this.peers.length === 1 && shift.tasks.running.some(({ isAheadOfOffsets }) => isAheadOfOffsets))
       this.#around.settings.warn(
-        "Stopping. Some records still wait for their turn, and the next start takes them. Java and earlier releases would repeat the records behind them. Before you change to these, stop the producers of its input, and run it until its lag is 0."
+        "Stopping. Some records still wait for their turn, and the next start takes them. Java and earlier releases would repeat the records after them. Before you change to these, stop the producers of its input, and run it until its lag is 0."
       );
   }
   async #endShift() {
@@ -9358,7 +9362,7 @@ var Worker = class {
       },
       onLost: () => {
         this.peers = [];
-        const why = `Group ${settings.applicationId} has gone on without this process. It was cut off, or blocked for longer than session.timeout.ms.`;
+        const why = `Group ${settings.applicationId} has continued without this process. It was cut off, or blocked for longer than session.timeout.ms.`;
         this.interrupt(new import_api17.KafkaError("UNKNOWN_MEMBER_ID", why));
       }
     });
@@ -9425,7 +9429,7 @@ var Worker = class {
     if (wait === void 0 || performance.now() < this.#delayWarnedMs + DELAY_WARNING_MS) return;
     this.#delayWarnedMs = performance.now();
     this.#around.settings.warn(
-      `The record at ${placeText(wait.record)} has no row to join yet, and topic ${wait.table} keeps getting new keys with old times. This record and the ones behind it wait until its row comes or that load ends. To join only the rows that have arrived, set max.task.idle.ms=0.`
+      `The record at ${placeText(wait.record)} has no row to join yet, and topic ${wait.table} keeps getting new keys with old times. This record and the ones after it wait until its row comes or that load ends. To join only the rows that have arrived, set max.task.idle.ms=0.`
     );
   }
   #reportDelay({ tasks }) {
@@ -9558,7 +9562,7 @@ function claim(parent) {
     const lock = lockOf(import_node_path3.default.join(folder, "lock"));
     if (lock !== void 0) return [folder, lock];
   }
-  throw new Error(`${MAX_PROCESSES} processes use it, or its file system gives no locks.`);
+  throw new Error(`${MAX_PROCESSES} processes use it, or its file system does not support locks.`);
 }
 function lockOf(file) {
   try {
@@ -9593,7 +9597,7 @@ function deadLetterOf(topic, exception, message, { place, content }, more = {}) 
 var WARNINGS_A_MINUTE = 10;
 var MAX_REASON_CHARS = 1e3;
 var DROPS = {
-  late: "its window has closed. A longer grace takes such records",
+  late: "its window has closed. A longer grace period accepts such records",
   expired: "the other table has deleted its window. A longer retention of that window keeps it",
   null: "its key or value is null"
 };
@@ -9866,7 +9870,7 @@ function outageWarner({ warn }) {
   return ({ error, text: text2 }) => {
     if (error !== "NETWORK_EXCEPTION" || performance.now() < quietUntilMs) return;
     quietUntilMs = performance.now() + OUTAGE_WARNING_MS;
-    warn(`${text2} The application tries on.`);
+    warn(`${text2} The application keeps trying.`);
   };
 }
 

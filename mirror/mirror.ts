@@ -80,7 +80,7 @@ export function matcherOf(patterns: readonly string[]): (name: string) => boolea
       return new RegExp(`^(?:${new RegExp(pattern).source})$`, 's')
     } catch {
       throw new ConfigError(
-        `${pattern} is no regular expression. For all names that begin with orders, write orders.*`,
+        `${pattern} is not a valid regular expression. For all names that begin with orders, write orders.*`,
       )
     }
   })

@@ -103,7 +103,7 @@ export function sourceError(error: unknown, scope: ProblemScope = {}): CopyError
 /** Blames this cluster for any error that is not a CopyError yet. Calls to the source go through `atSource`. */
 export function toCopyError(error: unknown, scope: ProblemScope = {}): CopyError {
   if (error instanceof CopyError) return error
-  const what = `This cluster does not take ${nameOf(scope, 'the requests')} from the mirror: ${sentenceOf(error)}`
+  const what = `This cluster does not accept ${nameOf(scope, 'the requests')} from the mirror: ${sentenceOf(error)}`
   const remedy = 'A running mirror retries automatically. To find the cause: npm run provision -- doctor'
   return new CopyError(problem('refused', scope, what, remedy), isTransient(error))
 }

@@ -132,7 +132,7 @@ class Service implements RunningMirror {
       } catch (error) {
         const { problem, isTransient } = toCopyError(error)
         if (failingSinceMs === undefined && !signal.aborted)
-          logger.warn({ job: name, reason: problem.what }, 'a job has failed, and is tried again')
+          logger.warn({ job: name, reason: problem.what }, 'a job failed, and will be retried')
         failingSinceMs ??= begunMs
         if (!isTransient || clock.monotonicMs() - failingSinceMs >= staleAfterMs)
           this.#reports.set(name, { problems: [problem] })

@@ -80,12 +80,12 @@ export function standstillOf(
   if (state !== 'waiting') return undefined
   // A restore to an earlier moment pauses the topics without a note.
   if (isAllPaused && store.get('topic', topic) === undefined) {
-    const what = `The source has the topic ${topic}, but the mirror takes no new topics while all its topics are paused.`
+    const what = `The source has the topic ${topic}, but the mirror adds no new topics while all its topics are paused.`
     return problem('behind', { topic }, what, `To continue: ${command('resume')}. ${OR_EXCLUDE}`)
   }
   const note = store.get('standstill')
   if (note?.clusterId !== clusterId || note.patterns !== settings.topics.join('\n')) return undefined
-  const what = `The source has the topic ${topic}, but the mirror takes no new topics since its ${note.why}.`
+  const what = `The source has the topic ${topic}, but the mirror adds no new topics since its ${note.why}.`
   return problem(
     note.why === 'end' ? 'late-writes' : 'behind',
     { topic },

@@ -63,7 +63,11 @@ const program = new Command('npm run provision --')
       `Otherwise it runs three brokers on this machine, with their data in ${DEFAULT_FOLDER}.`,
   )
   .option('--json', 'print the outcome as one JSON object, without progress')
-  .version(versionText(), '--version', 'show the version of this brokerkit; status shows that of the cluster')
+  .version(
+    versionText(),
+    '--version',
+    'show the version of this brokerkit; status shows the version of the cluster',
+  )
   .helpOption('--help', 'show this help')
   .helpCommand(false)
   .optionsGroup('Options for hosts:')

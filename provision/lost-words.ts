@@ -60,7 +60,7 @@ export function unknownWords(command: Command): string | undefined {
     return `there is a space between ${list} and ${extra}. Remove it, or put the list in quotes. Nothing was done.`
   const isNode = /^\d+$/.test(extra) && options.some(({ long }) => long === '--node')
   return (
-    `${name} does not know the word '${extra}'. Nothing was done. ` +
+    `${name} does not accept the argument '${extra}'. Nothing was done. ` +
     `Type: ${PROGRAM} ${name} ${isNode ? `--node ${extra}` : '--help'}`
   )
 }

@@ -57,7 +57,7 @@ export class BrokerNode extends Construct {
     const instance = this.makeInstance(parts, volume.availabilityZone)
     attach(this, instance.id, volume, {
       condition: this.sameArchitecture(parts.instanceType),
-      errorMessage: `${settings.instanceType} has another processor architecture than ${node.name} was made for, and would not boot its system: choose a type of the same one (docs/runbooks/aws.md)`,
+      errorMessage: `${settings.instanceType} has a different CPU architecture from the one that ${node.name} was made for, and would not boot its system: choose a type of the same one (docs/runbooks/aws.md)`,
     })
     new Alarms(this, { settings, node: node.name, instanceId: instance.id, partition })
     const address = settings.publicAddresses ? this.publicAddress(instance, node) : instance.privateIp
@@ -119,7 +119,7 @@ export class BrokerNode extends Construct {
         precondition: [
           {
             condition: Fn.contains(parts.zonesWithType, availabilityZone),
-            errorMessage: `${availabilityZone}, where ${node.name} has its place, has no ${settings.instanceType}: choose another aws.instanceType`,
+            errorMessage: `${availabilityZone}, where ${node.name} is placed, does not offer ${settings.instanceType}: choose another aws.instanceType`,
           },
           {
             condition: Fn.contains(zones, availabilityZone),

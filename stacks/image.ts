@@ -64,7 +64,7 @@ function refuseForOthers(
       postcondition: [
         {
           condition: Op.lt(Fn.lengthOf(TerraformSelf.getAny('ids')), 1),
-          errorMessage: `${imageId} is made for another processor architecture than ${instanceType} has: choose another aws.imageId or aws.instanceType`,
+          errorMessage: `${imageId} is made for a different CPU architecture from that of ${instanceType}: choose another aws.imageId or aws.instanceType`,
         },
       ],
     },

@@ -38,7 +38,7 @@ export function askWhereOffered(scope: Construct, settings: TypeSettings): DataA
       postcondition: [
         {
           condition: Op.gte(Fn.lengthOf(TerraformSelf.getAny('locations')), 1),
-          errorMessage: `${region} has no ${instanceType}: choose another aws.instanceType, as ${typesThatWork(settings)}`,
+          errorMessage: `${region} has no ${instanceType}: choose another aws.instanceType, such as ${typesThatWork(settings)}`,
         },
       ],
     },
@@ -59,7 +59,7 @@ export function askWhatItIs(
     lifecycle: {
       postcondition: demands(settings).map(({ condition, why, or = '' }) => ({
         condition,
-        errorMessage: `${instanceType} ${why}: choose another aws.instanceType, as ${typesThatWork(settings)}${or}`,
+        errorMessage: `${instanceType} ${why}: choose another aws.instanceType, such as ${typesThatWork(settings)}${or}`,
       })),
     },
   })
@@ -85,7 +85,7 @@ function demands(settings: TypeSettings): Demand[] {
     {
       // If volumes are not NVMe devices, the host cannot tell which device is which volume.
       condition: Op.eq(type('ebs_nvme_support'), 'required'),
-      why: "is not built on AWS's Nitro system, without which the data volume cannot be told from others",
+      why: "is not built on AWS's Nitro system, without which the data volume cannot be identified",
     },
     !accept.includes('cores') && {
       condition: Op.gte(type('default_vcpus'), WANTED_VCPUS),

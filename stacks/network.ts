@@ -76,7 +76,7 @@ export class Network extends Construct {
             precondition: [
               {
                 condition: Op.gte(Fn.lengthOf(zones), wanted),
-                errorMessage: `${instanceType} is offered in too few availability zones of ${region} (${wanted} are wanted): choose another aws.instanceType, as ${typesThatWork(settings)}, or another aws.region`,
+                errorMessage: `${instanceType} is offered in too few availability zones of ${region} (${wanted} are needed): choose another aws.instanceType, such as ${typesThatWork(settings)}, or another aws.region`,
               },
             ],
           },

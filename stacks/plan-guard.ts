@@ -205,7 +205,7 @@ function refuseSecondCluster(changes: readonly ResourceChange[], { allowDelete }
   if (allowDelete?.includes('cluster')) return
   throw new ProvisionError(
     [
-      'AWS knows none of the data volumes of this cluster. Nothing was changed.',
+      'AWS finds none of the data volumes of this cluster. Nothing was changed.',
       'Check aws.region in cluster.yaml, and the account of your credentials: aws sts get-caller-identity',
       'Terraform would forget the present nodes, and create empty ones. A cluster cannot move: deploy a second one, and migrate (docs/mirror.md).',
       'If the volumes are really gone, repeat the deploy with: --allow-delete cluster',

@@ -186,7 +186,7 @@ function ubuntuOf({ ubuntu, imageId }: AwsSettings): string {
   const version = String(ubuntu ?? '22.04')
   const name = UBUNTU_NAMES.get(version)
   if (name !== undefined) return `${name}-${version}`
-  throw new SettingsError(`aws.ubuntu: ${version} is none of ${[...UBUNTU_NAMES.keys()].join(', ')}`)
+  throw new SettingsError(`aws.ubuntu: ${version} is not one of ${[...UBUNTU_NAMES.keys()].join(', ')}`)
 }
 
 function parseKmsKey(text: string): KmsKey {
@@ -198,7 +198,7 @@ function parseKmsKey(text: string): KmsKey {
   if (KMS_KEY_ID.test(name)) return { ...key, kind: 'key', name }
   if (/^alias\/[\w/-]+$/.test(name)) return { ...key, kind: 'alias', name: name.slice('alias/'.length) }
   throw new SettingsError(
-    `${text} is no key of AWS KMS. In encryption.key and aws.kmsKeys, write alias/NAME, the id of a key, or the ARN of either`,
+    `${text} is not a valid AWS KMS key. In encryption.key and aws.kmsKeys, write alias/NAME, the id of a key, or the ARN of either`,
   )
 }
 
@@ -291,7 +291,7 @@ async function readPublicKey(file: string): Promise<string> {
   const key = decodeText(bytes).trim()
   if (key.includes('PRIVATE KEY')) throw new SettingsError(`${file} is a private key; name its .pub file`)
   if (!/^(ssh-ed25519|ssh-rsa) [A-Za-z0-9+/]+=*( [^\n]*)?$/.test(key)) {
-    throw new SettingsError(`${file} is not a public key that EC2 takes: one line, ssh-ed25519 or ssh-rsa`)
+    throw new SettingsError(`${file} is not a public key that EC2 accepts: one line, ssh-ed25519 or ssh-rsa`)
   }
   return key
 }

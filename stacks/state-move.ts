@@ -14,13 +14,13 @@ export function assertStateInPlace(file: ClusterFile): void {
   const local = stateFile(file)
   if (file.aws?.state !== undefined && existsSync(local)) {
     throw new SettingsError(
-      `aws.state wants the state of ${file.name} in S3, and it lies in ${local}: a plan would make every machine a second time. Move it first: npm run move-state`,
+      `aws.state expects the state of ${file.name} in S3, but it is in ${local}: a plan would create every machine a second time. Move it first: npm run move-state`,
     )
   }
   const remote = remoteStateFolder(file)
   if (file.aws?.state === undefined && !existsSync(local) && existsSync(remote)) {
     throw new SettingsError(
-      `the state of ${file.name} was in S3, and cluster.yaml no longer has aws.state: a plan would make every machine a second time. Put aws.state back, or fetch it: terraform -chdir=${remote} state pull > ${local}`,
+      `the state of ${file.name} was in S3, and cluster.yaml no longer has aws.state: a plan would create every machine a second time. Put aws.state back, or fetch it: terraform -chdir=${remote} state pull > ${local}`,
     )
   }
 }

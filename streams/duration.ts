@@ -12,6 +12,6 @@ export function msOf(duration: Duration, what: string, minMs = 0): number {
   const ms = typeof duration === 'number' ? duration : (durationOf(duration) ?? Number.NaN)
   if (Number.isSafeInteger(ms) && ms >= minMs) return ms
   throw new RangeError(
-    `${what} is ${inspect(duration)}. It must be at least ${minMs} ms: a whole number of milliseconds, or a text such as '500ms', '10s', '5m', '1h' or '7d'.`,
+    `${what} is ${inspect(duration)}. It must be at least ${minMs} ms: a whole number of milliseconds, or a string such as '500ms', '10s', '5m', '1h' or '7d'.`,
   )
 }

@@ -226,6 +226,6 @@ function outageWarner({ warn }: Settings): (error: KafkaError) => void {
   return ({ error, text }) => {
     if (error !== 'NETWORK_EXCEPTION' || performance.now() < quietUntilMs) return
     quietUntilMs = performance.now() + OUTAGE_WARNING_MS
-    warn(`${text} The application tries on.`)
+    warn(`${text} The application keeps trying.`)
   }
 }

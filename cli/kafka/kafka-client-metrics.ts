@@ -18,9 +18,9 @@ const OPTIONS = {
   alter: { help: 'Create or change a subscription. An empty value restores the default.' },
   delete: { help: 'Delete a subscription.' },
   name: { value: 'NAME', help: 'The subscription.' },
-  'generate-name': { help: 'With --alter: make up a name.' },
+  'generate-name': { help: 'With --alter: generate a name.' },
   interval: { value: 'MS', help: 'How often clients send their metrics.' },
-  metrics: { value: 'PREFIX,…', help: 'The starts of the names of the metrics.' },
+  metrics: { value: 'PREFIX,…', help: 'The prefixes of the metric names.' },
   match: { value: 'KEY=PATTERN,…', help: 'Which clients send them, for example client_id=shop-.*' },
   ...OUTPUT_OPTION,
 } as const satisfies OptionTable

@@ -156,7 +156,7 @@ class Printer {
           maxRecords: Math.min(this.#consumer.settings.maxPollRecords, maxRecords - this.count),
         })
         if (records.length === 0)
-          throw new KafkaError('REQUEST_TIMED_OUT', `No record has come for ${timeoutMs} ms.`)
+          throw new KafkaError('REQUEST_TIMED_OUT', `No record has arrived for ${timeoutMs} ms.`)
         await this.#print(records.slice(0, maxRecords - this.count))
       }
       return this.failure === undefined ? 0 : 1

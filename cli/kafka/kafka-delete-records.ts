@@ -8,7 +8,7 @@ import { inPartitionHashOrder, repeated } from '../partitions.ts'
 import { defineTool } from '../tool.ts'
 
 export const tool = defineTool({
-  summary: 'Deletes the records of partitions that lie before given offsets. This cannot be undone.',
+  summary: 'Deletes the records of partitions before the given offsets. This cannot be undone.',
   examples: {
     '--bootstrap-server localhost:9092 --offset-json-file offsets.json':
       'Delete the records before the offsets in the file',

@@ -15,7 +15,7 @@ const OPTIONS = {
   ...CONNECTION_OPTIONS,
   topic: {
     value: 'TOPIC',
-    help: 'The topic for the test. Nobody else may write to it. It is made if it does not exist.',
+    help: 'The topic for the test. Nobody else may write to it. It is created if it does not exist.',
   },
   'num-records': { value: 'COUNT', help: 'The number of records to send.' },
   'producer-acks': { value: '1|all', choices: ['1', 'all'], help: 'Sets acks.' },

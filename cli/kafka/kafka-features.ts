@@ -46,7 +46,7 @@ export const tool = defineTool({
     downgrade: 'Lower levels.',
     disable: 'Turn features off.',
     'version-mapping': 'List the levels of a release of Kafka. It needs no cluster.',
-    'feature-dependencies': 'Say what a level needs. It needs no cluster.',
+    'feature-dependencies': 'Show what a level needs. It needs no cluster.',
   },
   shortenedNames: true,
   options: OPTIONS,

@@ -22,7 +22,7 @@ const OPTIONS = {
   ...CONNECTION_OPTIONS,
   ...CONTROLLER_OPTION,
   status: { help: 'With describe: the leader and the members.' },
-  replication: { help: 'With describe: how far each member is.' },
+  replication: { help: 'With describe: the replication progress of each member.' },
   'human-readable': { help: 'With --replication: print how long ago each time is.' },
   'controller-id': { value: 'ID', aliases: ['i'], help: 'With remove-controller: the controller.' },
   'controller-directory-id': {
@@ -40,7 +40,8 @@ export const tool = defineTool({
   summary: 'Shows the quorum that keeps the metadata of a cluster.',
   examples: {
     '--bootstrap-server localhost:9092 describe --status': 'Show the leader and the members',
-    '--bootstrap-server localhost:9092 describe --replication': 'Show how far each member is',
+    '--bootstrap-server localhost:9092 describe --replication':
+      'Show the replication progress of each member',
   },
   commands: {
     describe: 'Show the quorum.',

@@ -20,7 +20,7 @@ const OPTIONS = {
   ...CONNECTION_OPTIONS,
   topic: { value: 'TOPIC', help: 'The topic that gets the records.' },
   'num-records': { value: 'COUNT', help: 'The number of records to send.' },
-  throughput: { value: 'RATE', help: 'The most records in a second, or -1 for no limit.' },
+  throughput: { value: 'RATE', help: 'The maximum number of records per second, or -1 for no limit.' },
   'record-size': { value: 'BYTES', help: 'Send random capital letters, this many in each record.' },
   'payload-file': { value: 'FILE', help: 'Send a random line of this text file in each record.' },
   'payload-delimiter': {

@@ -17,7 +17,9 @@ import { Refusal, type Session } from './kafka-reassign-partitions/session.ts'
 const ACTION_OPTIONS = {
   generate: { help: 'Propose a reassignment file that spreads topics over brokers. It changes nothing.' },
   execute: { help: 'Start the moves of a reassignment file, and print the file that undoes them.' },
-  verify: { help: 'Show how far the moves of a file are. When all moves have ended, remove the throttles.' },
+  verify: {
+    help: 'Show the progress of the moves in a file. When all moves have ended, remove the throttles.',
+  },
   cancel: { help: 'Cancel the moves of a file, and remove the throttles.' },
   list: { help: 'List the reassignments that are under way.' },
   'topics-to-move-json-file': {
@@ -28,7 +30,7 @@ const ACTION_OPTIONS = {
   'disable-rack-aware': { help: "For --generate: do not spread a partition's replicas over racks." },
   'reassignment-json-file': {
     value: 'FILE',
-    help: 'The wanted replicas: {"partitions": [{"topic": "orders", "partition": 0, "replicas": [1, 2], "log_dirs": ["any", "/data"]}]}. The first replica is the preferred leader. log_dirs may be left out.',
+    help: 'The desired replicas: {"partitions": [{"topic": "orders", "partition": 0, "replicas": [1, 2], "log_dirs": ["any", "/data"]}]}. The first replica is the preferred leader. log_dirs may be left out.',
   },
   throttle: {
     value: 'BYTES',

@@ -25,7 +25,7 @@ const LOCK_WAIT_MS = 30_000
 const LOCK_POLL_MS = 20
 
 export const tool = defineTool({
-  summary: 'Runs a broker until kafka-server-stop, SIGTERM or Ctrl+C. LOG_LEVEL=debug makes it say more.',
+  summary: 'Runs a broker until kafka-server-stop, SIGTERM or Ctrl+C. LOG_LEVEL=debug makes it log more.',
   examples: {
     'config/server.properties': 'Run a broker in this terminal',
     '-daemon config/server.properties --override num.partitions=3':

@@ -25,7 +25,7 @@ const OPTIONS = {
     help: `The share group to join. Unless it has share.auto.offset.reset=earliest, a new one reads only new records. Default: ${GROUP}.`,
   },
   threads: { value: 'COUNT', help: 'The number of consumers. They run in one thread. Default: 1.' },
-  'fetch-size': { value: 'BYTES', help: 'The most that one fetch brings. Default: 1048576.' },
+  'fetch-size': { value: 'BYTES', help: 'The maximum bytes in one fetch. Default: 1048576.' },
   timeout: PERF.timeout,
   'command-property': PERF['command-property'],
   'show-consumer-stats': { help: 'Also print a row for each consumer.' },

@@ -50,7 +50,7 @@ const OPTIONS = {
   'topics-with-overrides': { help: 'Describe only topics with settings that are not the defaults.' },
   'partition-size-limit-per-response': {
     value: 'N',
-    help: 'The most partitions in one response of a broker. Default: 2000.',
+    help: 'The maximum number of partitions in one response of a broker. Default: 2000.',
   },
   ...ZOOKEEPER_OPTION,
   force: { help: 'For old scripts. It has no effect.' },
@@ -81,7 +81,7 @@ const ACTIONS_OF: Partial<Record<Name, readonly Name[]>> = {
 }
 
 export const tool = defineTool({
-  summary: 'Lists, describes, creates, enlarges and deletes topics.',
+  summary: 'Lists, describes, creates, alters and deletes topics.',
   examples: {
     '--bootstrap-server localhost:9092 --list': 'List all topics',
     '--bootstrap-server localhost:9092 --create --topic orders --partitions 6': 'Create a topic',

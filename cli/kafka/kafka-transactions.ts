@@ -101,7 +101,7 @@ export const tool = defineTool({
     ...CONNECTION_OPTIONS,
     ...COMMAND_OPTIONS,
     ...OUTPUT_OPTION,
-    version: { help: 'Print the release of Apache Kafka whose tool this one is like.', aliases: ['v'] },
+    version: { help: 'Print the release of Apache Kafka that this tool is compatible with.', aliases: ['v'] },
   },
   async run(given, terminal) {
     if (given.has('version')) return terminal.out(KAFKA_VERSION)

@@ -47,7 +47,7 @@ const OPTIONS = {
   },
   'max-messages': {
     value: 'COUNT',
-    help: 'End after so many records. Default: -1, which continues until Ctrl+C.',
+    help: 'End after this many records. Default: -1, which continues until Ctrl+C.',
   },
   'enable-autocommit': { help: 'Commit at intervals, and not after each poll.' },
   verbose: { help: 'Also print each record.' },

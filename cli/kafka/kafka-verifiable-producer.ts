@@ -19,9 +19,12 @@ const OPTIONS = {
   topic: { value: 'TOPIC', help: 'The topic that gets the records.' },
   'max-messages': {
     value: 'COUNT',
-    help: 'End after so many records. Default: -1, which continues until Ctrl+C.',
+    help: 'End after this many records. Default: -1, which continues until Ctrl+C.',
   },
-  throughput: { value: 'RATE', help: 'The most records in a second. Default: -1, which is no limit.' },
+  throughput: {
+    value: 'RATE',
+    help: 'The maximum number of records per second. Default: -1, which is no limit.',
+  },
   acks: {
     value: '-1|0|1',
     choices: ['-1', '0', '1'],
@@ -39,7 +42,7 @@ type Name = keyof typeof OPTIONS
 
 export const tool = defineTool({
   summary:
-    'Sends rising numbers without retries, and prints for each whether the cluster has acknowledged it.',
+    'Sends increasing numbers without retries, and prints for each whether the cluster has acknowledged it.',
   examples: {
     '--bootstrap-server localhost:9092 --topic test --max-messages 1000 --throughput 100':
       'Send 100 records a second for ten seconds',

@@ -26,7 +26,7 @@ export const tool = defineTool({
     'group-id': { value: 'GROUP', help: 'The share group to join.' },
     'max-messages': {
       value: 'COUNT',
-      help: 'End when so many records are accepted. Default: -1, which continues until Ctrl+C.',
+      help: 'End when this many records are accepted. Default: -1, which continues until Ctrl+C.',
     },
     'acknowledgement-mode': {
       value: MODES.join('|'),

@@ -80,7 +80,7 @@ interface Request {
 
 function requestOf([command = '', ...words]: readonly string[]): Request {
   if (!Object.hasOwn(COMMANDS, command))
-    throw new ToolError(`This shell knows ls, get and stat, but not ${command}. ${INSTEAD}`)
+    throw new ToolError(`This shell supports ls, get and stat, but not ${command}. ${INSTEAD}`)
   const path = words.find((word) => !word.startsWith('-')) ?? ''
   if (!path.startsWith('/')) throw new ToolError('Path must start with / character')
   return { command: command as Request['command'], path, flags: words.filter((word) => word.startsWith('-')) }

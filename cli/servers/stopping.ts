@@ -33,7 +33,8 @@ function signalOf(text: string): string {
   const found = Object.entries(os.constants.signals).find(
     ([name, code]) => name === wanted || String(code) === text,
   )
-  if (found === undefined) throw new UsageError(`SIGNAL=${text} names no signal.`, 'For example: SIGNAL=KILL')
+  if (found === undefined)
+    throw new UsageError(`SIGNAL=${text} is not a valid signal.`, 'For example: SIGNAL=KILL')
   return found[0]
 }
 

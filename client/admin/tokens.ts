@@ -111,7 +111,7 @@ function tokenOf(token: WireToken): DelegationToken {
 
 function toWire(principal: string): WirePrincipal {
   const colon = principal.indexOf(':')
-  if (colon < 0) throw new RangeError(`"${principal}" is no principal. Write User:${principal}.`)
+  if (colon < 0) throw new RangeError(`"${principal}" is not a valid principal. Write User:${principal}.`)
   return { principalType: principal.slice(0, colon), principalName: principal.slice(colon + 1) }
 }
 

@@ -163,7 +163,7 @@ export class Commits {
       tell(
         progress.unfinished > 0
           ? 'The program has not finished them: it has left a loop early, a callback has not succeeded, or a record is unread. If it ends like this, the group will read them again.'
-          : 'The program has read them, so they are committed if it ends by itself with exit code 0, even after an error that it has caught. They come again after a signal, an abort or process.exit(), or if the group has other members.',
+          : 'The program has read them, so they are committed if it ends by itself with exit code 0, even after an error that it has caught. They are delivered again after a signal, an abort or process.exit(), or if the group has other members.',
       )
     const notes = tries.map(noteOf)
     const positions = inHand.map(({ topic, partition, position, epoch }, index) => ({

@@ -181,7 +181,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     for (const one of partitions) {
       if (!one.topic || !Number.isInteger(one.partition) || one.partition < 0)
         throw new RangeError(
-          `${partitionName(one)} is no partition. It needs a topic and a number from 0 on.`,
+          `${partitionName(one)} is not a valid partition. It needs a topic and a number of 0 or more.`,
         )
       if (one.offset !== undefined) checkPlace(one, one.offset)
     }
@@ -500,7 +500,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     const [background, commits, loop] = [this.#background, this.#commits, this.#loop]
     let late: KafkaError | undefined
     const giveUp = (): void => {
-      late = new KafkaError('REQUEST_TIMED_OUT', `No coordinator took it within ${timeoutMs} ms.`)
+      late = new KafkaError('REQUEST_TIMED_OUT', `No coordinator accepted it within ${timeoutMs} ms.`)
       background.stop()
     }
     const timer = setTimeout(giveUp, Math.min(timeoutMs, 2 ** 31 - 1))
@@ -580,7 +580,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     const reason = `the application has not polled for ${maxPollIntervalMs} ms`
     const slow = this.#loop?.running[0]
     const advice = slow
-      ? `The handler still has ${placeOfBatch(slow.batch)}, which will come again. Give its calls a timeout, as in fetch(url, { signal: AbortSignal.timeout(ms) }), or raise maxPollIntervalMs.`
+      ? `The handler still has ${placeOfBatch(slow.batch)}, which will be delivered again. Give its calls a timeout, as in fetch(url, { signal: AbortSignal.timeout(ms) }), or raise maxPollIntervalMs.`
       : 'Raise max.poll.interval.ms or lower max.poll.records.'
     this.#background.warn(`Leaving group ${groupId}, because ${reason}. ${advice}`)
     await this.#member?.leave(reason)
@@ -611,6 +611,6 @@ function checkPlace(partition: TopicPartition, place: Place): Place {
 function checkOffset(partition: TopicPartition, offset: unknown): void {
   if (!Number.isSafeInteger(offset) || (offset as number) < 0)
     throw new RangeError(
-      `${inspect(offset)} is no offset for ${partitionName(partition)}. It must be a whole number from 0 on.`,
+      `${inspect(offset)} is not a valid offset for ${partitionName(partition)}. It must be a whole number of 0 or more.`,
     )
 }

@@ -45,5 +45,5 @@ export class NewPartitions {
 }
 
 export function madeAgain({ topic, name }: PartitionReader): string {
-  return `Topic ${topic} was deleted and made again. Reading ${name} from its beginning.`
+  return `Topic ${topic} was deleted and recreated. Reading ${name} from its beginning.`
 }

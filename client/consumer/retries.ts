@@ -102,7 +102,7 @@ export class Retries {
     if (failed?.timer !== undefined) return this.#pause(batch, records)
     if (batch.count === 1 && history?.letters.includes(offset))
       return this.#background.warn(
-        `The record at ${placeOfBatch(batch)} is in topic ${this.#letters!.topic} already. The consumer goes on after it.`,
+        `The record at ${placeOfBatch(batch)} is in topic ${this.#letters!.topic} already. The consumer continues after it.`,
       )
     if (failed !== undefined) history!.failed = undefined
     try {
@@ -117,7 +117,7 @@ export class Retries {
       else if (next === 'split') {
         this.#open(reader).split = { from: offset, to: records.at(-1)!.offset }
         this.#readers.putBack(batch, records)
-        this.#background.warn(`${failure} Its records now come one by one.`)
+        this.#background.warn(`${failure} Its records are now delivered one by one.`)
       } else if (this.#state.isClosing() && (this.#options.retry ?? this.#letters) !== undefined) {
         this.#readers.putBack(batch)
         this.#background.warn(
@@ -166,7 +166,7 @@ export class Retries {
     }, waitMs)
     history.failed = { offset, count, attempts, timer }
     this.#pause(batch, records)
-    this.#background.warn(`${failure} The ${count === 1 ? 'record' : 'batch'} comes again in ${waitMs} ms.`)
+    this.#background.warn(`${failure} The ${count === 1 ? 'record' : 'batch'} is retried in ${waitMs} ms.`)
   }
 
   #pause(batch: Batch, records: ConsumedRecord[]): void {

@@ -64,7 +64,9 @@ export function runSettingsOf(
   const { maxRecords = maxPollRecords, maxWaitMs = 0 } = isBatch ? given : { maxRecords: 1 }
   for (const [name, value] of Object.entries({ concurrency, maxRecords }))
     if (value < 1 || value !== Math.floor(value))
-      throw new RangeError(`The option ${name} of ${owner} is ${value}. It must be a whole number from 1 on.`)
+      throw new RangeError(
+        `The option ${name} of ${owner} is ${value}. It must be a whole number of 1 or more.`,
+      )
   if (maxWaitMs > MAX_TIMER_MS)
     throw new RangeError(
       `The option maxWaitMs of ${owner} is ${maxWaitMs}. It must be at most ${MAX_TIMER_MS}.`,

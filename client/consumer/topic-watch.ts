@@ -92,7 +92,7 @@ export class TopicWatch {
     if (this.#hasWarned || this.#background.cluster.settings.onRetry !== undefined) return
     if (performance.now() - this.failsSinceMs! < WARN_AFTER_MS) return
     this.#hasWarned = true
-    this.#background.warn(`The consumer reaches no broker, and tries on. ${text}`)
+    this.#background.warn(`The consumer cannot reach any broker, and keeps trying. ${text}`)
   }
 
   #reportMissing(names: readonly string[]): void {

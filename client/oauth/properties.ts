@@ -35,7 +35,7 @@ export async function bearerLoginOf(
     if (!BEARER_TOKEN.test(token))
       throw new KafkaError(
         'SASL_AUTHENTICATION_FAILED',
-        `${ENDPOINT} has given something that is not a token.`,
+        `${ENDPOINT} has returned something that is not a token.`,
       )
     return { mechanism: 'OAUTHBEARER', token, extensions }
   }

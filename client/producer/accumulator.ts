@@ -206,7 +206,7 @@ export class Accumulator {
     return new KafkaError(
       'REQUEST_TIMED_OUT',
       topic.knows(entry)
-        ? `The producer's ${bufferBytes} bytes of buffer.memory stayed full for ${maxBlockMs} ms. The brokers take records more slowly than they come.`
+        ? `The producer's ${bufferBytes} bytes of buffer.memory stayed full for ${maxBlockMs} ms. The brokers accept records more slowly than they are sent.`
         : `${missing} not present in metadata after ${maxBlockMs} ms. ${topic.problem ?? ''}`.trim(),
     )
   }

@@ -54,7 +54,7 @@ export interface LockEvents {
 const RENEW_AFTER = 1 / 3
 const EXPIRED = new KafkaError(
   'INVALID_RECORD_STATE',
-  "The lock has run out. Finish or renew records sooner, or raise the group's share.record.lock.duration.ms.",
+  "The lock has expired. Finish or renew records sooner, or raise the group's share.record.lock.duration.ms.",
 )
 
 export class Locks {

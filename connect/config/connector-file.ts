@@ -68,7 +68,7 @@ export function keysOf(json: unknown): Record<string, string | null> {
     if (typeof value !== 'object') return [key, (value as string | number | boolean).toString()] as const
     const advice =
       key === 'config' ? 'This call takes only what is inside "config".' : 'Write a list as "a,b".'
-    throw new ConfigError(`The value of ${key} must be a text, a number or a boolean. ${advice}`)
+    throw new ConfigError(`The value of ${key} must be a string, a number or a boolean. ${advice}`)
   })
   return Object.fromEntries(pairs)
 }

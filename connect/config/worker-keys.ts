@@ -24,7 +24,7 @@ const OF_ALL = {
     doc: 'For connectors that name none.',
   }),
   'schema.registry.url': registryUrls(
-    'For converters that name no registry. They log in there as at the brokers.',
+    'For converters that name no registry. They log in there with the same credentials as at the brokers.',
   ),
   'offset.flush.interval.ms': milliseconds(
     5000,
@@ -39,8 +39,8 @@ const OF_ALL = {
     optional: true,
     doc: 'The addresses of the REST API. Default: `http://127.0.0.1:8083`.',
   }),
-  'rest.host.name': setting.text({ default: '127.0.0.1', doc: 'Counts only without `listeners`.' }),
-  'rest.port': setting.integer({ default: 8083, max: 65_535, doc: 'Counts only without `listeners`.' }),
+  'rest.host.name': setting.text({ default: '127.0.0.1', doc: 'Applies only without `listeners`.' }),
+  'rest.port': setting.integer({ default: 8083, max: 65_535, doc: 'Applies only without `listeners`.' }),
   'rest.advertised.host.name': setting.text({ optional: true, doc: 'The host in `worker_id`.' }),
   'rest.advertised.port': setting.integer({ optional: true, max: 65_535, doc: 'The port in `worker_id`.' }),
   'rest.users.file': setting.text({
@@ -64,7 +64,7 @@ const OF_ALL = {
     default: 60_000,
     min: 100,
     max: MAX_TIMER_MS,
-    doc: "A connector's process ends and starts again if it answers nothing for this long.",
+    doc: "A connector's process ends and starts again if it does not respond for this long.",
   }),
   'connector.client.config.override.policy': setting.choice(['All', 'None', 'Principal', 'Allowlist'], {
     default: 'All',
@@ -118,7 +118,7 @@ const DISTRIBUTED = {
     10_000,
     'The tasks of a worker that is silent for this long go to the others.',
   ),
-  'heartbeat.interval.ms': milliseconds(1000, 'How often the worker tells the group that it lives.'),
+  'heartbeat.interval.ms': milliseconds(1000, 'How often the worker sends a heartbeat to the group.'),
   'rebalance.timeout.ms': milliseconds(60_000, 'How long the group waits for its workers in a rebalance.'),
   'exactly.once.source.support': setting.choice(['disabled', 'preparing', 'enabled'], {
     default: 'disabled',

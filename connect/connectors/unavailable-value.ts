@@ -8,7 +8,7 @@ import { setting, type ValuesOf } from '../plugin/settings.ts'
 export const PLACEHOLDER = {
   'unavailable.value.placeholder': setting.text({
     default: '__debezium_unavailable_value',
-    doc: 'What stands for a large value that an update did not change; bytes may follow hex:.',
+    doc: 'The placeholder for a large value that an update did not change; bytes may follow hex:.',
   }),
 }
 

@@ -49,7 +49,7 @@ export function readSettings<S extends Settings>(
     if (refusal !== undefined) {
       if (text === '' || text.toLowerCase() === refusal.unless?.toLowerCase()) continue
       const only = refusal.unless === undefined ? '' : ` unless it is ${refusal.unless}`
-      errors.push({ key, message: `brokerkit does not follow ${key}${only}. ${refusal.advice}` })
+      errors.push({ key, message: `brokerkit does not support ${key}${only}. ${refusal.advice}` })
     } else if (!ignored.some((pattern) => matches(pattern, name))) {
       const near = nearestKey(name, Object.keys(settings))
       const problems = near !== undefined && FILTER.test(near) ? errors : warnings

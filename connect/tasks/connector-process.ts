@@ -63,7 +63,7 @@ export class ConnectorProcess {
       if ((this.#unanswered += 1) <= PINGS) this.#send({ kind: 'ping' })
       else
         this.#end(
-          `The connector's process has answered nothing for ${blockedMs} ms, so the worker has ended it.`,
+          `The connector's process has not responded for ${blockedMs} ms, so the worker has ended it.`,
         )
     }, blockedMs / PINGS)
   }

@@ -55,7 +55,7 @@ export async function runTask(
     await aborted(parts.signal)
     await sleep(timeoutMs, undefined, { signal: over.signal })
     throw new Error(
-      `It has not stopped within ${timeoutMs} ms (task.shutdown.graceful.timeout.ms). Its last records may come again.`,
+      `It has not stopped within ${timeoutMs} ms (task.shutdown.graceful.timeout.ms). Its last records may be delivered again.`,
     )
   }
   const report = (): void => void link.report(health.takeReport())

@@ -312,7 +312,7 @@ class SinkTask {
       const offsets = firsts.map((first) => `${partitionName(first)} to ${first.offset}`).join(', ')
       health.reportLoss(
         `freeze at ${Date.now()}`,
-        `A task stood still for ${Math.round(ms / 1000)} s during a write. If another worker took over, the destination may have got old records after newer records. To send the records again in order, stop the connector, and use PATCH /connectors/NAME/offsets to set ${offsets}.`,
+        `A task stalled for ${Math.round(ms / 1000)} s during a write. If another worker took over, the destination may have received old records after newer records. To send the records again in order, stop the connector, and use PATCH /connectors/NAME/offsets to set ${offsets}.`,
       )
     })
   }
@@ -404,7 +404,7 @@ class SinkTask {
       if (changed.length > 0) await this.#store(changed)
     } catch (error) {
       if (!(error instanceof CommitFailedError)) throw error
-      await this.#parts.link.log('WARN', `Some records will come again: ${error.message}`)
+      await this.#parts.link.log('WARN', `Some records will be delivered again: ${error.message}`)
     }
   }
 

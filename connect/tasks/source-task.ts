@@ -135,7 +135,7 @@ class SourceTask {
     const { order, clients, health } = this.#parts
     if (order.transactions || !order.sessionMs) return undefined
     return new FreezeWatch(order.sessionMs, (ms) => {
-      const stood = `A task stood still for ${Math.round(ms / 1000)} s`
+      const stood = `A task stalled for ${Math.round(ms / 1000)} s`
       if (this.#counts.written > this.#counts.flushed)
         health.reportLoss(
           'freeze',
@@ -323,7 +323,7 @@ class SourceTask {
 
   #onRefused(error: KafkaError, { topic }: ProducerRecord): void {
     if (this.#hasGap) return void (this.#counts.written -= 1)
-    const message = `Kafka has not taken a record for the topic ${topic}: ${error.message}`
+    const message = `Kafka has not accepted a record for the topic ${topic}: ${error.message}`
     const isRefusal = REFUSALS.has(error.error)
     try {
       if (!isRefusal || this.#parts.order.transactions)

@@ -6,7 +6,7 @@ import { forKeyAndValue } from './parts.ts'
 import { addField, type Column, columnOf, fieldsOf, objectOf, reshaping } from './structs.ts'
 
 export const flatten = forKeyAndValue('Flatten', {
-  settings: { delimiter: setting.text({ default: '.', doc: 'What stands between the joined names.' }) },
+  settings: { delimiter: setting.text({ default: '.', doc: 'Separates the joined names.' }) },
   create: ({ delimiter }) =>
     reshaping({
       usesDefaults: true,

@@ -60,10 +60,10 @@ function msOf(value: Value, schema: Schema | undefined, { format, 'unix.precisio
   if (typeof value === 'string') {
     if (format === undefined) throw new Error('The time is a string. Set the key format to its date pattern.')
     const ms = format.parse(value)
-    if (ms === undefined) throw new Error(`The string is no date of the format ${format.text}.`)
+    if (ms === undefined) throw new Error(`The string is not a date in the format ${format.text}.`)
     return ms
   }
-  if (!fits('int64', value)) throw new Error(`The data is ${kindOf(value)} that is no time.`)
+  if (!fits('int64', value)) throw new Error(`The data is ${kindOf(value)} that is not a valid time.`)
   const ms = new Date(Number((BigInt(value) * NANOSECONDS[unit]) / NANOSECONDS.milliseconds)).getTime()
   if (Number.isNaN(ms))
     throw new Error(`The number is too large for a time in ${unit}. Set unix.precision to its unit.`)

@@ -194,7 +194,7 @@ function sinkChangeOf({
 }: OffsetChange): SinkChange {
   const whole = (key: string, value: Flat[string] | undefined): number => {
     if (/^\d{1,15}$/.test(String(value))) return Number(value)
-    throw new Refusal(400, `${key} is ${value}. It must be a whole number from 0 on.`)
+    throw new Refusal(400, `${key} is ${value}. It must be a whole number of 0 or more.`)
   }
   if (typeof topic !== 'string' || partition === undefined)
     throw new Refusal(

@@ -87,7 +87,7 @@ export class Worker {
     const asked = this.#cluster.metadata([], { timeoutMs: HEALTH_TIMEOUT_MS })
     return asked.then(
       () => this.#membership?.trouble,
-      (error: Error) => `The worker reaches no broker. ${error.message}`,
+      (error: Error) => `The worker cannot reach any broker. ${error.message}`,
     )
   }
 

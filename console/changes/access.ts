@@ -74,7 +74,7 @@ export function accessHandlers({ settings }: Context): Handler[] {
         if (isNew && (!PLAIN_NAME.test(user) || user === 'ANONYMOUS'))
           throw new Refusal(
             'invalid',
-            `${user} cannot be the name of a user. Take at most 64 letters, digits and . _ @ -, with a letter or digit first, and not ANONYMOUS.`,
+            `${user} is not a valid user name. Use at most 64 letters, digits and . _ @ -, with a letter or digit first, and not ANONYMOUS.`,
           )
         const cluster = visit.cluster()
         const before = await mechanismsOf(cluster, user)

@@ -151,7 +151,7 @@ function resetOf(
   const to = inside(wanted)
   const step = from === null ? 0 : to - inside(from)
   let note: string | null = null
-  if (target.to === 'time' && atTime < 0) note = 'no record is so young'
+  if (target.to === 'time' && atTime < 0) note = 'no record is that recent'
   else if (wanted !== to) note = `the log ${wanted < to ? 'begins' : 'ends'} here`
   return { to, repeated: Math.max(0, -step), skipped: Math.max(0, step), note }
 }
@@ -200,7 +200,7 @@ async function reset(group: GroupCalls, offsets: readonly OffsetChange[]): Promi
     const [start, end] = [starts[index], ends[index]]
     if (start === undefined || end === undefined) throw outOfDate(`${name} has lost its leader`)
     if (offset.to < start || offset.to > end)
-      throw outOfDate(`Offset ${offset.to} has left the log of ${name}`)
+      throw outOfDate(`Offset ${offset.to} is no longer in the log of ${name}`)
   }
   const wanted = offsets.map(({ topic, partition, to }) => ({ topic, partition, offset: to }))
   const failed = (await group.alter(wanted)).filter(({ error }) => error)

@@ -222,7 +222,7 @@ async function makePlan(
 
   const offline = planned.moves.filter(({ topic, partition }) => topics.get(topic)![partition]!.leaderId < 0)
   if (offline.length > 0) {
-    const text = `No replica can be copied of ${someOf(offline.map(partitionName))} until a leader is back. The move waits for that.`
+    const text = `No replica of ${someOf(offline.map(partitionName))} can be copied until a leader is back. The move waits for that.`
     remarks.push({ level: 'warning', text })
   }
   const resized = planned.moves.find(({ from, to }) => from.length !== to.length)

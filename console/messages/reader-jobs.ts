@@ -68,7 +68,7 @@ export class ReaderJobs {
         const { done, value } = await reader.ask({ ...order, token })
         if (done === true) return
         unlessSoon(() =>
-          over.abort(new Refusal('busy', `The browser has taken no records for ${seconds} s. Try again.`)),
+          over.abort(new Refusal('busy', `The browser has read no records for ${seconds} s. Try again.`)),
         )
         yield value as Jobs[Kind]['item']
       }

@@ -23,7 +23,7 @@ export function findTopic(
     const choice = count === 1 ? 'It has only partition 0.' : `It has the partitions 0 to ${count - 1}.`
     throw new Refusal('missing', `The topic ${name} has no partition ${missing}. ${choice}`)
   }
-  return cluster.retry(`The question for the topic ${name}`, attempt, options)
+  return cluster.retry(`The request for the topic ${name}`, attempt, options)
 }
 
 export function notAllowed(operation: 'Describe' | 'Read' | 'Write', topic: string): Refusal {

@@ -49,7 +49,7 @@ export class Limits {
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
       if (error.error === 'UNSUPPORTED_VERSION')
-        this.set(subject, `${subject} are not shown, because this Kafka does not tell them.`)
+        this.set(subject, `${subject} are not shown, because this Kafka does not report them.`)
       else if (isRefusal(error))
         this.set(
           subject,

@@ -239,7 +239,8 @@ class Survey implements SnapshotSource {
     const failure = await this.#limits.trying('Groups', 'Describe on them', async () => {
       const connection = this.#connection(id)
       await this.#groups.read(id, connection)
-      const sentence = 'Lag may come late, because Kafka before 3.0 tells the offsets of one group at a time.'
+      const sentence =
+        'Lag may come late, because Kafka before 3.0 returns the offsets of one group at a time.'
       this.#limits.set('single groups', (await fetchesManyGroups(connection)) ? undefined : sentence)
     })
     if (failure !== undefined) this.#groups.fail(id, reasonOf(failure))

@@ -147,7 +147,7 @@ export function mirrorMetrics(status: MirrorStatus | null, problems: readonly Pr
     ),
     gauge(
       'brokerkit_mirror_lag_seconds',
-      'This cluster has all that the source had so long ago. A first copy has no value.',
+      'This cluster has everything that the source had this long ago. A first copy has no value.',
       topics
         .filter(({ isFirstCopy }) => !isFirstCopy)
         .map(({ name, lagMs }) => `{topic="${escaped(name)}"} ${lagMs / 1000}`),

@@ -54,8 +54,8 @@ function lackOf({ settings }: Rules, { ticket, role, kafka }: Visitor, right: Ri
   if (ticket.by === 'outage' && right !== 'view')
     return 'No broker has checked this login, so it only shows problems. Log in again when a broker answers.'
   if (RIGHTS[right].changes && !web.allowChanges)
-    return `This console is read-only.${place === 'other' ? ' To change that, start it with --allow-changes.' : ''}`
-  if (right === 'export' && !web.allowExport) return 'This console does not export messages.'
+    return `This web UI is read-only.${place === 'other' ? ' To change that, start it with --allow-changes.' : ''}`
+  if (right === 'export' && !web.allowExport) return 'This web UI does not export messages.'
   if (!hasRight(role, right))
     return `This needs the role ${RIGHTS[right].role}, and ${ticket.who} has the role ${role}.`
   // Kafka does not check these two. A user without an account needs the ACL that makes an administrator of Kafka.

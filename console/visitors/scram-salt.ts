@@ -28,5 +28,5 @@ export async function saltOf(
     else await runMechanism({ mechanism, user, password }, exchange)
     return salt
   }
-  return cluster.retry('The question for a salt', attempt, { signal }).finally(() => cluster.close())
+  return cluster.retry('The request for a salt', attempt, { signal }).finally(() => cluster.close())
 }

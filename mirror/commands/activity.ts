@@ -142,7 +142,7 @@ export async function activeClients(
       problem(
         'writer',
         { topic },
-        `${topic} has just got ${counted(
+        `${topic} has just received ${counted(
           own.reduce((sum, { added }) => sum + added, 0),
           'record',
         )} at the source, from ${who(own)}.`,

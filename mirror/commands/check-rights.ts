@@ -49,7 +49,7 @@ export async function checkRights(
     addListed(
       remarks,
       taken.filter(({ acl, made }) => made[0] !== acl).map(({ acl }) => aclText(acl)),
-      (list) => `These ACLs count only for the mirrored topics here: ${list}.`,
+      (list) => `These ACLs apply only to the mirrored topics here: ${list}.`,
     )
     staysBehind.push(
       'Passwords, super users and permissions that are not ACLs stay behind. Each client needs a user with permissions here.',

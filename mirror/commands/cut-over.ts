@@ -266,7 +266,7 @@ async function findLateWrites({ mirror, chooses }: CommandContext): Promise<Mirr
     problem(
       'late-writes',
       { topic },
-      `The source has got the topic ${topic} during the cut-over, and it is still mirrored.`,
+      `The source gained the topic ${topic} during the cut-over, and it is still mirrored.`,
       `Stop its clients, and run: ${commandText('cut-over', topic)}`,
     )
   return pairs.flatMap(

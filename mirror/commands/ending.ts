@@ -135,7 +135,7 @@ export function reportOf(
         : []),
       ...heldChanges(mirror, new Set(names), (name) => ended.get(name)?.isTrimmed === true).map(
         ({ what, topic }) =>
-          `${what} ${topic === undefined ? 'The clients that move now keep it here.' : 'That stays so until you change it here, with kafka-configs or kafka-delete-records.'}`,
+          `${what} ${topic === undefined ? 'The clients that move now keep it here.' : 'That remains in effect until you change it here, with kafka-configs or kafka-delete-records.'}`,
       ),
       ...(lossy.length > 0 ? [`${ACCEPTED_LOSS}: ${listed(lossy)}.`] : []),
       ...unverifiedGaps(
@@ -144,7 +144,7 @@ export function reportOf(
       ),
       ...(denials.length > 0
         ? [
-            `These ACLs came along: ${listed(denials.map(({ acl }) => aclText(acl)))}. If one only had to stop clients at the source, remove it here with kafka-acls.`,
+            `These ACLs were copied too: ${listed(denials.map(({ acl }) => aclText(acl)))}. If one only had to stop clients at the source, remove it here with kafka-acls.`,
           ]
         : []),
     ],

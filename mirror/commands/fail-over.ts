@@ -174,7 +174,7 @@ function remarksOn({ mirror, snapshot, chosen, chooses }: CommandContext, found:
   return [
     copiedAtMs === null
       ? 'No group offsets were copied. Each group begins where its auto.offset.reset says.'
-      : `The groups have their offsets of ${new Date(copiedAtMs).toISOString()}, so they process the later records again. A group that is younger has no offsets here.`,
+      : `The groups have their offsets of ${new Date(copiedAtMs).toISOString()}, so they process the later records again. A newer group has no offsets here.`,
     ...unmovedRemarks(notedShareGroups(mirror)),
     'Each partition was copied separately. So one of the last transactions may be whole in one partition and missing in another.',
     ...(snapshot.sourceFailure

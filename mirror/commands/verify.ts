@@ -99,7 +99,7 @@ export async function verify({ mirror, snapshot, chosen, progress }: CommandCont
     ],
     [
       crowded,
-      `The clusters have compacted more than ${MAX_LONE_KEYS} keys of these partitions differently, and only so many were followed`,
+      `The clusters have compacted more than ${MAX_LONE_KEYS} keys of these partitions differently, and only that many were tracked`,
     ],
     [withAcceptedLoss(mirror, chosen), ACCEPTED_LOSS],
     [chosen.filter(isGone).map(({ name }) => name), 'One of the clusters no longer has these topics'],

@@ -98,7 +98,7 @@ async function compareLogEnds(
       problem(
         'writer',
         { topic },
-        `${topic} has got records at the source during the cut-over.`,
+        `${topic} received records at the source during the cut-over.`,
         `Stop the programs that write to ${topic}. Then repeat the cut-over.`,
       ),
     ]

@@ -35,7 +35,7 @@ const REASONS = {
     remedy: undefined,
   },
   both: {
-    text: 'has run here, and has read on at the source afterwards, so its consumers from there would skip records',
+    text: 'has run here, and has continued reading at the source afterwards, so its consumers from there would skip records',
     remedy:
       "Set its offsets here to the source's, with kafka-consumer-groups --reset-offsets. It then repeats what it has read here beyond them.",
   },

@@ -57,8 +57,8 @@ async function refuseEarlierRelease({ changes }: ClusterLook): Promise<void> {
     if (kind !== 'release' || name !== 'current' || before === null) continue
     if (await knowsProcesses(host, before)) continue
     throw new ProvisionError(
-      `${host.host.name} runs release ${before}, which knows only one broker on a node. So all nodes need the new release before ` +
-        `${PROCESSES} can rise. Write processes: 1 in cluster.yaml, and run: npm run provision -- upgrade. Then: npm run provision -- ` +
+      `${host.host.name} runs release ${before}, which supports only one broker on a node. So all nodes need the new release before ` +
+        `${PROCESSES} can be raised. Write processes: 1 in cluster.yaml, and run: npm run provision -- upgrade. Then: npm run provision -- ` +
         `set-brokers ${processesOf(host.plan.settings)}`,
     )
   }

@@ -49,8 +49,7 @@ async function putBack(
   const name = path.basename(file)
   if (changes.length + deeds.length > 0) {
     return new ProvisionError(
-      `${error.message}\nSome nodes have what is new in ${name} by now: the same ${verb} again, or npm run provision -- ` +
-        'apply, completes it.',
+      `${error.message}\nSome nodes already have the changes in ${name}. To complete them, repeat the same ${verb}, or run: npm run provision -- apply`,
       { cause: error },
     )
   }

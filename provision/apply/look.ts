@@ -215,7 +215,7 @@ function unenforcedRanges({ aws, ui, monitoring }: ClusterFile): string[] {
     ([, part]) => aws === undefined && part?.from !== undefined,
   )
   return given.map(
-    ([key]) => `${key}.from shuts nobody out on your own machines. Put its ranges into your firewall`,
+    ([key]) => `${key}.from is not enforced on your own machines. Put its ranges into your firewall`,
   )
 }
 

@@ -46,7 +46,7 @@ export function formatPlan(
     ),
     ...WHAT_SECURE_DOES[plan.security],
     ...remarkLines(
-      'Look twice at these changes:',
+      'Review these changes carefully:',
       risks.map((risk) => colour('red', `!! ${riskLine(risk)}`)),
     ),
     ...(undone.length === 0

@@ -236,7 +236,7 @@ async function choose(
     } else {
       said.push(`${id}, as named in cluster.yaml`)
       if (made !== undefined)
-        report(`this checkout makes release ${made}. To use it: npm run provision -- upgrade`)
+        report(`this checkout builds release ${made}. To use it: npm run provision -- upgrade`)
       chosen.push([await namedRelease(id, nodes, own), nodes])
     }
   }

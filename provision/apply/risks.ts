@@ -115,7 +115,7 @@ export async function refuseWeakening(
     [
       `${verb} would also apply these settings of cluster.yaml. Nothing was changed.`,
       ...risksFrom(found).map((risk) => `  ${riskLine(risk)}`),
-      'To keep the present values, get the newer cluster.yaml (git pull), or write them into this one.',
+      'To keep the current values, get the newer cluster.yaml (git pull), or write them into this one.',
       `To change them on purpose, first run: npm run provision -- apply${without}`,
     ].join('\n'),
   )

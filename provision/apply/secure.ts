@@ -246,7 +246,7 @@ async function refuseDisconnects(nodes: readonly Node[], { clock }: RollOptions)
       'these clients connected without TLS or without authentication in the last 24 hours. They would stop working. Nothing was changed.',
       formatUnsecuredClients(clients, clock.now()),
       'To give a client credentials: npm run provision -- add-user NAME',
-      'If they all log in by now, or may be cut off: npm run provision -- secure --require --accept-disconnects',
+      'If they all log in now, or may be cut off: npm run provision -- secure --require --accept-disconnects',
     ].join('\n'),
   )
 }

@@ -125,7 +125,7 @@ async function refuseUnchanged(
   })
   if (lacking.length === 0) return
   throw new ProvisionError(
-    `${lacking.map(({ host }) => host.name).join(', ')} did not take the secret. Fix the cause above, and run this again`,
+    `${lacking.map(({ host }) => host.name).join(', ')} did not accept the secret. Fix the cause above, and run this again`,
   )
 }
 

@@ -35,7 +35,7 @@ export async function steerConnector(
 ): Promise<void> {
   if (action === 'delete' && Object.hasOwn(settingsOf(target).connectors ?? {}, name))
     throw new ProvisionError(
-      `cluster.yaml lists the connector ${name}. Take it out there, and run: npm run provision -- apply`,
+      `cluster.yaml lists the connector ${name}. Remove it there, and run: npm run provision -- apply`,
     )
   const steer = async (nodes: readonly Node[]): Promise<void> => {
     const asked = await firstWorker(nodes)

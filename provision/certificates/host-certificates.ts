@@ -102,7 +102,8 @@ export function flawOf(
   if (!isVouchedFor(certificate, trust)) return 'is from a CA that the cluster does not trust'
   const other = addresses.find((address) => !isFor(certificate, address))
   if (other !== undefined) return `is not for ${other}`
-  if (uses.includes('server') && !certificate.keyUsage?.includes(SERVER_USE)) return 'is not for a server'
+  if (uses.includes('server') && !certificate.keyUsage?.includes(SERVER_USE))
+    return 'is not a server certificate'
   if (certificate.validToDate.getTime() <= nowMs) return `expired on ${dayOf(certificate)}`
   return undefined
 }

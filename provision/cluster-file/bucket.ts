@@ -90,7 +90,7 @@ export function checkBucket(
   } else if (aws === undefined) {
     report(
       ['bucket'],
-      'only the stack on AWS can make a bucket. Name yours, as bucket: { url: https://HOST/BUCKET, loginFile: FILE }',
+      'only the stack on AWS can make a bucket. Name yours, such as bucket: { url: https://HOST/BUCKET, loginFile: FILE }',
     )
   } else {
     for (const key of Object.keys(given).filter((one) => one !== 'interval'))

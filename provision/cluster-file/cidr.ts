@@ -5,7 +5,7 @@ import net from 'node:net'
 export function cidrProblem(text: string): string | undefined {
   const [address, prefix, ...rest] = text.split('/')
   if (address === undefined || prefix === undefined || rest.length > 0 || !net.isIPv4(address)) {
-    return `"${text}" is not an IPv4 range as 203.0.113.0/24${net.isIPv4(text) ? `; for this one address write ${text}/32` : ''}`
+    return `"${text}" is not an IPv4 range such as 203.0.113.0/24${net.isIPv4(text) ? `; for this one address write ${text}/32` : ''}`
   }
   if (!/^\d{1,2}$/.test(prefix) || Number(prefix) > 32) return `"${text}": the prefix length must be 0 to 32`
   const base = baseOf(text)

@@ -92,7 +92,7 @@ export function checkConnect(file: Checked, report: Report): void {
       if (id !== undefined)
         report(
           ['users', name, list],
-          `the permissions of ${id} would cover the workers on the nodes; take another name`,
+          `the permissions of ${id} would cover the workers on the nodes; choose another name`,
         )
     }
   }
@@ -157,7 +157,7 @@ function keysIn(file: string): WrittenKeys {
     throw new Error(`${file} ${why}. Name a .properties or .json file with the connector's keys`, { cause })
   }
   const nested = Object.keys(keys).find((key) => typeof keys[key] === 'object')
-  if (nested !== undefined) throw new Error(`in ${file}, ${nested} must be a text, a number, true or false`)
+  if (nested !== undefined) throw new Error(`in ${file}, ${nested} must be a string, a number, true or false`)
   return keys as WrittenKeys
 }
 

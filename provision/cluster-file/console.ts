@@ -76,7 +76,7 @@ export const CONSOLE = companion({
       {
         name: 'consoles',
         port: neighbours,
-        use: 'the consoles among themselves',
+        use: 'traffic between the consoles',
         key: ['ui', 'neighbourPort'],
         openTo: 'nodes',
         isOptional: true,
@@ -173,7 +173,7 @@ function checkPage(file: Checked, report: Report): void {
     if (issuerOf(name, oauth)?.ui !== undefined) continue
     const login = (Object.hasOwn(users, name) && users[name]!.login) || 'password'
     if (name === CONSOLE_USER)
-      report(['ui', 'accounts', name], 'the console logs in with this name; take another')
+      report(['ui', 'accounts', name], 'the console logs in with this name; choose another')
     else if (!PLAIN_NAME.test(name))
       report(
         ['ui', 'accounts', name],
@@ -238,7 +238,7 @@ function checkRanges(path: ValuePath, ranges: readonly string[], report: Report)
 function brokerPorts({ listeners, broker }: PortsOfFile): Map<number, string> {
   const metrics = metricsPortOf(broker.settings)
   return new Map([
-    [9091, 'the brokers among themselves'],
+    [9091, 'traffic between the brokers'],
     [9092, 'the listener that every broker has'],
     ...Object.entries(listeners).map(([name, { port }]) => [port, `the listener ${name}`] as const),
     ...(metrics > 0 ? [[metrics, 'metrics.listener'] as const] : []),

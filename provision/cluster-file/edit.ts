@@ -53,7 +53,7 @@ export function withSettings(
     if (after !== undefined && isDeepStrictEqual(settled(after, place), settled(before, place, change)))
       return after
     throw new ProvisionError(
-      `${file}: its layout is not one that ${change.key} can be changed in by a program; change ${place.join('.')} by hand, and ` +
+      `${file}: ${change.key} cannot be changed automatically in this layout; change ${place.join('.')} by hand, and ` +
         'run npm run provision -- apply',
     )
   }, text)
@@ -76,7 +76,7 @@ export function withProcesses(text: string, processes: number, file: string, env
   const after = withEntry(text, place, 'processes', String(processes))
   if (after !== undefined) return after
   throw new ProvisionError(
-    `${file}: a program cannot change the number of brokers in its layout. Write "processes: ${processes}" under ${place.join('.')}, and run this again`,
+    `${file}: the number of brokers cannot be changed automatically in this layout. Write "processes: ${processes}" under ${place.join('.')}, and run this again`,
   )
 }
 
@@ -98,7 +98,7 @@ export function withMirror(
     const after = withEntry(before, place, key, yaml)
     if (after !== undefined) return after
     throw new ProvisionError(
-      `${file}: a program cannot change the mirror in its layout. Write "${key}: ${yaml}" under ${place.join('.')}, and run this again`,
+      `${file}: the mirror cannot be changed automatically in this layout. Write "${key}: ${yaml}" under ${place.join('.')}, and run this again`,
     )
   }, text)
 }
@@ -115,7 +115,7 @@ function withTopValue(text: string, key: string, value: string, file: string, en
   const after = withEntry(text, place, key, scalarText(value))
   if (after !== undefined) return after
   throw new ProvisionError(
-    `${file}: its layout is not one that the ${key} can be changed in by a program; write it there by hand: "${key}: ${value}"`,
+    `${file}: the ${key} cannot be changed automatically in this layout; write it there by hand: "${key}: ${value}"`,
   )
 }
 
@@ -131,7 +131,7 @@ export function withUser(
   const after = withEntry(text, place, name, userText(user))
   if (after !== undefined) return after
   throw new ProvisionError(
-    `${file}: a program cannot add a user in its layout. Write "${name}: ${userText(user)}" under ${place.join('.')}, and run this again`,
+    `${file}: a user cannot be added automatically in this layout. Write "${name}: ${userText(user)}" under ${place.join('.')}, and run this again`,
   )
 }
 
@@ -147,7 +147,7 @@ export function withQueue(
   const after = withEntry(text, place, name, entryText(queue))
   if (after !== undefined) return after
   throw new ProvisionError(
-    `${file}: a program cannot add a queue in its layout. Write "${name}: ${entryText(queue)}" under ${place.join('.')}, and run this again`,
+    `${file}: a queue cannot be added automatically in this layout. Write "${name}: ${entryText(queue)}" under ${place.join('.')}, and run this again`,
   )
 }
 
@@ -192,7 +192,7 @@ export function withoutUser(text: string, name: string, file: string, environmen
   // An environment's entry may have hidden a common one.
   if (after !== undefined) return withoutUser(after, name, file, environment)
   throw new ProvisionError(
-    `${file}: a program cannot remove a user in its layout. Delete ${name} under ${place.join('.')}, and run this again`,
+    `${file}: a user cannot be removed automatically in this layout. Delete ${name} under ${place.join('.')}, and run this again`,
   )
 }
 

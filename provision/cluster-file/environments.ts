@@ -80,7 +80,7 @@ function sectionMistakes(whole: Mapping, source: YamlSource): Mistake[] {
   if (!isMapping(section) || Object.keys(section).length === 0) {
     report(
       [SECTION],
-      'is not a mapping of environments, as staging: { … }; leave it out if there is only one',
+      'is not a mapping of environments, such as staging: { … }; leave it out if there is only one',
     )
     return mistakes
   }
@@ -88,14 +88,20 @@ function sectionMistakes(whole: Mapping, source: YamlSource): Mistake[] {
   for (const [environment, override] of Object.entries(section)) {
     const path = [SECTION, environment]
     if (!NAME.test(environment)) {
-      report(path, 'is not a name: lower-case letters, digits and hyphens, a letter first, at most 31')
+      report(
+        path,
+        'is not a valid name: use at most 31 lower-case letters, digits and hyphens, starting with a letter',
+      )
     }
-    if (override !== null && !isMapping(override)) report(path, 'is not a mapping of what differs in it')
-    else if (override !== null && SECTION in override) report([...path, SECTION], 'an environment has none')
+    if (override !== null && !isMapping(override))
+      report(path, 'is not a mapping of the keys that differ in this environment')
+    else if (override !== null && SECTION in override)
+      report([...path, SECTION], 'an environment cannot have this key')
     else {
       const { name } = merged(whole, environment)
       const twin = names.get(name)
-      if (twin !== undefined) report(path, `has the name ${String(name)}, as ${twin} has; each needs its own`)
+      if (twin !== undefined)
+        report(path, `has the name ${String(name)}, and so does ${twin}; each needs its own`)
       names.set(name, environment)
     }
   }

@@ -33,9 +33,9 @@ export const RESERVED_PORTS: ReadonlyMap<number, string> = new Map([
   [22, 'sshd'],
   [2379, 'the quorum'],
   [2380, 'the quorum'],
-  [9091, 'the brokers among themselves'],
+  [9091, 'traffic between the brokers'],
   [9092, 'the listener that every broker has'],
-  [9093, 'the nodes among themselves'],
+  [9093, 'traffic between the nodes'],
 ])
 
 /** Returns the listeners of one node, in the order of the file. `places` comes from the node's entry. */
@@ -72,9 +72,9 @@ export function checkListeners({ listeners, nodes, broker }: Checked, report: Re
     const { port } = listeners[name]!
     const twin = names.slice(0, index).find((other) => listeners[other]!.port === port)
     const holder = twin ?? (port === metricsPort ? 'metrics.listener' : RESERVED_PORTS.get(port))
-    if (holder !== undefined) report(['listeners', name, 'port'], `${port} is for ${holder}; take another`)
+    if (holder !== undefined) report(['listeners', name, 'port'], `${port} is for ${holder}; choose another`)
     if (RESERVED_NAMES.includes(name)) {
-      report(['listeners', name], 'brokers have that name for themselves; take another')
+      report(['listeners', name], 'that name is reserved for the brokers; choose another')
     }
   }
   const told = new Map<string, number>()

@@ -73,8 +73,8 @@ function changed(
   const sharing = othersAt(before, environment, ['nodes'])
   if (sharing.length > 0) {
     throw new ProvisionError(
-      `${file}: its nodes are also those of ${sharing.join(', ')}: to change node ${id} for ${environment} alone, write down nodes of its ` +
-        `own, under environments: ${environment}`,
+      `${file}: its nodes are also those of ${sharing.join(', ')}: to change node ${id} for ${environment} alone, give it its own nodes ` +
+        `under environments: ${environment}`,
     )
   }
   const place = placeInText(before, environment, ['nodes'])
@@ -87,7 +87,7 @@ function changed(
     if (after !== undefined && isDeepStrictEqual(meaningOf(after), request)) return after
   }
   throw new ProvisionError(
-    `${file}: its layout is not one that node ${id} can be changed in by a program; change its entry under nodes by hand, and run ` +
+    `${file}: node ${id} cannot be changed automatically in this layout; change its entry under nodes by hand, and run ` +
       'npm run provision -- apply',
   )
 }

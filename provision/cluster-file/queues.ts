@@ -128,11 +128,11 @@ function groupProblem(queue: string, key: string, value: string): string | undef
   const keys = Object.keys(GROUP_KEYS).filter((one) => !one.startsWith('consumer.'))
   if (!isGroupKey(key) || !keys.includes(key)) {
     const nearest = nearestKey(key, keys)
-    return `is not a setting of share groups; ${nearest === undefined ? `they have ${keys.join(', ')}` : `did you mean ${nearest}?`}`
+    return `is not a share group setting; ${nearest === undefined ? `they have ${keys.join(', ')}` : `did you mean ${nearest}?`}`
   }
   const isDeadLetterTopic = value === '' || (value.startsWith(DEAD_LETTER_PREFIX) && value !== queue)
   if (key === DEAD_LETTER_TOPIC && !isDeadLetterTopic)
-    return `${value} must be another topic than the queue, and begin with ${DEAD_LETTER_PREFIX} For no dead letters, write ""`
+    return `${value} must be a different topic from the queue, and begin with ${DEAD_LETTER_PREFIX} For no dead letters, write ""`
   const problem = problemOf(GROUP_KEYS[key], value)
   return problem && `${value}: ${problem}`
 }

@@ -48,7 +48,7 @@ export function ruleMistakes(file: Checked, source: YamlSource): Mistake[] {
  */
 export function nodeCountProblem(count: number): string | undefined {
   if ([1, 3, 4, 5].includes(count)) return undefined
-  return `there are ${count}; a quorum that survives the loss of a node wants 3 or 5 (or 1, which survives none)`
+  return `there are ${count}; a quorum that survives the loss of a node needs 3 or 5 (or 1, which survives none)`
 }
 
 function checkNodes({ nodes }: Checked, report: Report): void {
@@ -72,7 +72,7 @@ function checkAddresses({ nodes, aws, ssh, kafkaUser }: Checked, report: Report)
   if (ssh.user === USER && kafkaUser.sudo === false) {
     report(
       ['ssh', 'user'],
-      `kafkaUser.sudo: false takes sudo away from ${USER}, and this run with it; connect as another user`,
+      `kafkaUser.sudo: false takes sudo away from ${USER}, which this run needs; connect as another user`,
     )
   }
   for (const [index, node] of nodes.entries()) {
@@ -124,7 +124,7 @@ function checkAws({ aws }: Checked, report: Report): void {
   if (aws.sshFrom.length === 0 && !aws.sessionManager && aws.instanceProfile === undefined) {
     report(
       ['aws', 'sshFrom'],
-      '[] closes port 22, so nothing could reach the nodes; name your own range, as [203.0.113.0/24], or set aws.sessionManager: true',
+      '[] closes port 22, so nothing could reach the nodes; name your own range, such as [203.0.113.0/24], or set aws.sessionManager: true',
     )
   }
   checkRanges('sshFrom', 'ssh')
@@ -148,13 +148,13 @@ function checkAws({ aws }: Checked, report: Report): void {
       if (service === 'clients' && isSecurityGroup(range)) continue
       const problem =
         service === 'clients' && /^[a-z]/i.test(range) && !range.includes(':')
-          ? `"${range}" is neither the id of a security group, as sg-0123456789abcdef0, nor an IPv4 range, as 203.0.113.0/24`
+          ? `"${range}" is neither the id of a security group, such as sg-0123456789abcdef0, nor an IPv4 range, such as 203.0.113.0/24`
           : cidrProblem(range)
       if (problem !== undefined) report(['aws', field, index], problem)
       else if (isAnywhere(range) && !aws!.allowAnywhere.includes(service)) {
         report(
           ['aws', field, index],
-          `${range} is the whole internet; name your own range, or say allowAnywhere: [${service}] if you mean it`,
+          `${range} is the whole internet; name your own range, or set allowAnywhere: [${service}] if you mean it`,
         )
       }
     }
@@ -166,11 +166,11 @@ function checkGivenParts(aws: NonNullable<Checked['aws']>, report: Report): void
   if (aws.subnetIds !== undefined && aws.vpcId !== undefined) {
     report(
       ['aws', 'vpcId'],
-      'follows from aws.subnetIds; leave it out, or the subnets to have new ones made in it',
+      'is derived from aws.subnetIds; leave it out, or leave out aws.subnetIds to have new subnets created in it',
     )
   }
   if (aws.keyName !== undefined && aws.publicKeyFile !== undefined) {
-    report(['aws', 'publicKeyFile'], 'no key pair is made where aws.keyName gives one; leave one of them out')
+    report(['aws', 'publicKeyFile'], 'no key pair is created if aws.keyName names one; leave one of them out')
   }
   if (aws.instanceProfile !== undefined && aws.sessionManager) {
     report(
@@ -186,7 +186,7 @@ function checkGivenParts(aws: NonNullable<Checked['aws']>, report: Report): void
     )
   }
   if (aws.privateDns.zoneId !== undefined && aws.privateDns.zone === undefined) {
-    report(['aws', 'privateDns', 'zoneId'], "give the zone's domain name too, as zone: example.internal")
+    report(['aws', 'privateDns', 'zoneId'], "give the zone's domain name too, such as zone: example.internal")
   }
 }
 
@@ -245,10 +245,10 @@ export function settingProblem(key: string, value: string): string | undefined {
     )
   }
   if (SETTINGS_OF_LISTENERS.includes(key)) {
-    return 'follows from the nodes; for one more listener say, at the top of cluster.yaml, listeners: { EXTERNAL: { port: 9094 } }'
+    return 'follows from the nodes; to add a listener, write at the top of cluster.yaml: listeners: { EXTERNAL: { port: 9094 } }'
   }
   if (Object.values<string>(BUCKET_SETTINGS).includes(key))
-    return 'follows from the key bucket at the top of cluster.yaml, as bucket: { url: s3://BUCKET, interval: 1m }'
+    return 'follows from the key bucket at the top of cluster.yaml, such as bucket: { url: s3://BUCKET, interval: 1m }'
   const harm = securityProblem(key, value)
   if (harm !== undefined) return harm
   const reason = whyWithoutEffect(key)
@@ -256,7 +256,7 @@ export function settingProblem(key: string, value: string): string | undefined {
   const row = rowOfSetting(key)
   if (row === undefined) {
     const nearest = nearestKey(key, Object.keys(BROKER_KEYS))
-    return nearest === undefined ? 'is not a setting of the broker' : `is unknown; did you mean ${nearest}?`
+    return nearest === undefined ? 'is not a broker setting' : `is unknown; did you mean ${nearest}?`
   }
   try {
     parseNewValue(row, value)

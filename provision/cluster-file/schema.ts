@@ -126,25 +126,28 @@ function wrongValue(
   const where = path.length === 0 ? 'the file' : pathText(path)
   // The value is not shown, because it may be a password.
   if (path[0] === 'users' && path.length <= 2 && error.keyword === 'type')
-    return `${where}: must be a mapping without passwords, as users: { shop: { write: [orders] } }`
+    return `${where}: must be a mapping without passwords, such as users: { shop: { write: [orders] } }`
   if (path.join() === 'bucket')
-    return `${where}: must be true, or a mapping, as bucket: { url: https://HOST/BUCKET, loginFile: FILE }`
+    return `${where}: must be true, or a mapping, such as bucket: { url: https://HOST/BUCKET, loginFile: FILE }`
   if (path[0] === 'proxy' && (path[1] === 'url' || path.length === 1))
-    return `${where}: must be an address without a login, as proxy: { url: http://proxy.example.com:3128 }`
+    return `${where}: must be an address without a login, such as proxy: { url: http://proxy.example.com:3128 }`
   if (path[0] === 'connectors' && error.keyword === 'type') return `${where}: must be ${parent.description}`
   const slip = typeof error.data === 'string' ? slipOf(error.data, params['type']) : undefined
   if (slip !== undefined) return `${where}: ${slip}`
   if (path.length === 0 && error.data === null)
     return 'the file is empty: delete it, and npm run provision -- init writes one'
-  const given = error.data === null ? 'nothing' : JSON.stringify(error.data)
+  const given = error.data === null ? 'an empty value' : JSON.stringify(error.data)
   const wanted = parent.description === undefined ? '' : ` (${parent.description})`
   if (error.keyword === 'type') {
-    return `${where}: ${given} is not ${typeNames(params['type'])}${wanted}`
+    const types = [params['type']].flat()
+    // YAML reads 3.6 and true without quotes as a number and a boolean.
+    const hint = types.includes('string') && typeof error.data !== 'object' ? '; put it in quotes' : ''
+    return `${where}: ${given} is not ${typeNames(types)}${hint}${wanted}`
   }
   if (error.keyword === 'enum') {
     const allowed = (params['allowedValues'] as unknown[]).map(String)
     const nearest = nearestKey(String(error.data), allowed)
-    return `${where}: ${given} is none of ${allowed.join(', ')}${nearest === undefined ? '' : `; did you mean ${nearest}?`}`
+    return `${where}: ${given} is not one of ${allowed.join(', ')}${nearest === undefined ? '' : `; did you mean ${nearest}?`}`
   }
   if (error.keyword === 'pattern') return `${where}: ${given} is not valid${wanted}`
   return `${where}: ${error.message ?? 'is not valid'}${wanted}`
@@ -154,19 +157,16 @@ function slipOf(text: string, wanted: unknown): string | undefined {
   return slipIn(text)?.message ?? (wanted === 'object' ? missingSpaceIn(text) : undefined)
 }
 
-function typeNames(types: unknown): string {
+function typeNames(types: readonly unknown[]): string {
   const names: Readonly<Record<string, string>> = {
     object: 'a mapping',
     array: 'a list',
-    string: 'a text (put it into quotes)',
+    string: 'a string',
     integer: 'a whole number',
     number: 'a number',
     boolean: 'true or false',
   }
-  return [types]
-    .flat()
-    .map((type) => names[String(type)] ?? String(type))
-    .join(' or ')
+  return types.map((type) => names[String(type)] ?? String(type)).join(' or ')
 }
 
 /** Splits a JSON pointer into its steps. A number is the index in a list. */

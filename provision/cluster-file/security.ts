@@ -142,7 +142,7 @@ export function checkSecurity(file: Checked, report: Report): void {
   if ((security ?? 'none') !== 'none' && String(broker.settings['metrics.listener']).endsWith(':9091')) {
     report(
       ['broker', 'settings', 'metrics.listener'],
-      '9091 is for the brokers among themselves in a secure cluster; take another port',
+      '9091 is for traffic between the brokers in a secure cluster; choose another port',
     )
   }
   for (const [name, { login }] of Object.entries(listeners)) {
@@ -164,7 +164,7 @@ function checkUsers({ users = {}, listeners, oauth }: Checked, report: Report): 
     if (login === 'certificate' && !takesCertificates) {
       report(
         ['users', name, 'login'],
-        'no listener takes certificates; add one at the top: listeners: { MTLS: { port: 9095, login: certificate } }',
+        'no listener accepts certificates; add one at the top: listeners: { MTLS: { port: 9095, login: certificate } }',
       )
     }
     if (login === 'oauth' && oauth === undefined) {
@@ -210,7 +210,7 @@ function checkTopics({ topics = {}, queues = {}, nodes }: Checked, report: Repor
     check(place, () => checkNewTopicName(name))
     if (name.startsWith('__')) report(place, "names that begin with __ are for the brokers' own topics")
     const twin = seen.get(plainName(name)) ?? name
-    if (twin !== name) report(place, `collides with ${twin}: Kafka takes . and _ for the same`)
+    if (twin !== name) report(place, `collides with ${twin}: Kafka treats . and _ as the same`)
     seen.set(plainName(name), name)
   }
   for (const [place, name, { replicas = 1, settings = {} }] of entries) {

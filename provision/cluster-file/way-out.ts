@@ -18,7 +18,7 @@ export function wayOutWarnings(file: ClusterFile, ...more: readonly string[]): s
   if (needs.length === 0) return []
   return [
     `with aws.publicAddresses: false, the nodes do not reach the internet. These fail unless their servers are in your private ` +
-      `network: ${needs.join(', ')}. To give the nodes a way out, set aws.publicAddresses: true, and run: npm run deploy`,
+      `network: ${needs.join(', ')}. To give the nodes internet access, set aws.publicAddresses: true, and run: npm run deploy`,
   ]
 }
 

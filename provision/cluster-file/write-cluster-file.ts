@@ -74,7 +74,7 @@ async function machinesOf(
   resolve: WriteContext['resolve'],
 ): Promise<Machines> {
   if (nodes !== undefined && aws !== undefined) {
-    throw new UsageError('--nodes names machines that exist, and --aws has others made: choose one')
+    throw new UsageError('--nodes names machines that exist, and --aws creates new ones: choose one')
   }
   if (aws !== undefined) {
     if (sshUser !== undefined)
@@ -86,7 +86,7 @@ async function machinesOf(
       ...(sessionManager && { sessionManager }),
     }
   }
-  if (nodes === undefined) throw new UsageError('say which machines: --nodes, or --aws')
+  if (nodes === undefined) throw new UsageError('choose the machines: --nodes, or --aws')
   if (sshFrom !== undefined)
     throw new UsageError('--ssh-from is for machines on AWS: leave it out with --nodes')
   if (sessionManager)
@@ -94,7 +94,7 @@ async function machinesOf(
   const names = nodes.split(',').map((node) => node.trim())
   if (names.includes(''))
     throw new UsageError(
-      '--nodes: an address is missing at a comma; leave out the spaces, or put the list into quotes',
+      '--nodes: an address is missing next to a comma; leave out the spaces, or put the list in quotes',
     )
   return {
     kind: 'existing',
@@ -108,7 +108,7 @@ async function machineOf(node: string, resolve: WriteContext['resolve']): Promis
   if (net.isIP(node) !== 0) return { address: node }
   const address = await resolve(node).catch((error: unknown) => {
     throw new ProvisionError(
-      `--nodes: ${node} is not an IP address, and has none by its name (${(error as Error).message}); nothing was written`,
+      `--nodes: ${node} is not an IP address, and does not resolve to one (${(error as Error).message}); nothing was written`,
     )
   })
   return node.includes('.') ? { address, hostName: node } : { address }
@@ -121,7 +121,7 @@ function assertGood(text: string, file: string): void {
     if (!(error instanceof ClusterFileError)) throw error
     const said = error.mistakes.map(({ message }) => `  ${message}`)
     throw new ProvisionError(
-      `That would not be a good cluster.yaml, so nothing was written:\n${said.join('\n')}`,
+      `That would not be a valid cluster.yaml, so nothing was written:\n${said.join('\n')}`,
     )
   }
 }
@@ -134,11 +134,11 @@ function nextSteps(machines: Machines, file: string): Written['next'] {
     const open = machines.nodes.flatMap(publicAddresses)
     const firewall = [
       file,
-      `the whole internet may reach ${open.join(', ')}: let a firewall admit only your own clients, then say accept: [public]`,
+      `the whole internet may reach ${open.join(', ')}: let a firewall admit only your own clients, then set accept: [public]`,
     ] as const
     return [
       ...(open.length === 0 ? [] : [firewall]),
-      [plan, 'looks at the machines and says what it would do'],
+      [plan, 'checks the machines and shows what it would do'],
       provision,
     ]
   }

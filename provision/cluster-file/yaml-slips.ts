@@ -24,12 +24,13 @@ export function missingSpaceIn(piece: string): string | undefined {
 const SLIPS: readonly { readonly pattern: RegExp; readonly say: (found: string) => string }[] = [
   {
     pattern: /^(?:```|~~~)/m,
-    say: (fence) => `${fence} is the fence of a code block, which is not part of the file: take the line out`,
+    say: (fence) => `${fence} is the fence of a code block, which is not part of the file: remove the line`,
   },
-  { pattern: /^ *\t/m, say: () => 'the line is indented with a tab; YAML wants spaces' },
+  { pattern: /^ *\t/m, say: () => 'the line is indented with a tab; YAML needs spaces' },
   {
     pattern: /[\u00A0\u1680\u2000-\u200B\u202F\u205F\u3000\uFEFF]/,
-    say: (space) => `${nameOf(space)} is not a space in YAML, as pasted text may have it: type a plain one`,
+    say: (space) =>
+      `${nameOf(space)} is not a space in YAML, and often comes from pasted text: type a plain space`,
   },
   { pattern: /[\u2018-\u201F]/, say: (quote) => `${quote} is not a quote in YAML: type " in its place` },
 ]

@@ -50,7 +50,7 @@ export function parseYaml(text: string, file: string): YamlSource {
     ...syntaxMistakes(document.errors, text, at),
     ...danglingAliases(document).map(({ name, offset }) => ({
       place: at(offset),
-      message: `*${name} stands for nothing: there is no &${name} before it`,
+      message: `*${name} is an undefined alias: there is no &${name} before it`,
     })),
   ]
   let value: unknown

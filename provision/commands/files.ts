@@ -40,7 +40,7 @@ export function parseLook(stdout: string): Found | undefined {
   const [kind, owner, mode, sha256] = stdout.trim().split(' ')
   if (kind === 'absent') return undefined
   if (owner === undefined || mode === undefined || sha256 === undefined) {
-    throw new Error(`not a look at a file: ${stdout.slice(0, 200)}`)
+    throw new Error(`unexpected output of a file check: ${stdout.slice(0, 200)}`)
   }
   const found = { kind: kind as Found['kind'], owner, mode: normalMode(mode) }
   return kind === 'file' ? { ...found, sha256 } : found

@@ -36,7 +36,9 @@ export function parseGathered(
   const outputs = stdout.split(new RegExp(`\n${mark} (\\d+)\n`))
   const errors = stderr.split(`\n${mark}\n`)
   if (outputs.length !== 2 * count + 1 || errors.length !== count + 1) {
-    throw new Error(`${count} commands were run as one, and ${(outputs.length - 1) / 2} of them answered`)
+    throw new Error(
+      `${count} commands were run together, and ${(outputs.length - 1) / 2} of them returned a result`,
+    )
   }
   return errors.slice(0, -1).map((text, index) => ({
     stdout: outputs[2 * index]!,

@@ -39,7 +39,7 @@ export async function placeForOthers(
   if (host === 'docker') return { address: await dockerAddress(), advertised: DOCKER_HOST, port }
   if (isIP(host) === 0 || EVERY_ADDRESS.includes(host)) {
     throw new ProvisionError(
-      `--listen ${wanted}: say docker, or one address of this machine that others connect to${ownAddresses()}`,
+      `--listen ${wanted}: pass docker, or one address of this machine that others connect to${ownAddresses()}`,
     )
   }
   return { address: host, advertised: host, port }
@@ -61,7 +61,7 @@ async function dockerAddress(): Promise<string> {
   if (address !== undefined) return address
   throw new ProvisionError(
     `--listen docker: this machine has no network interface ${DOCKER_INTERFACE}, which containers need to reach it. Start Docker, or ` +
-      `say an address of this machine instead${ownAddresses()}`,
+      `pass an address of this machine instead${ownAddresses()}`,
   )
 }
 
@@ -94,7 +94,7 @@ function wordFor({ address, advertised }: OthersPlace): string {
 function whyNot(code: string, { address, advertised }: OthersPlace, brokers: readonly LocalBroker[]): string {
   if (code !== 'EADDRNOTAVAIL') return `${brokerNames(brokers)} cannot listen on ${address}: ${code}`
   const advice =
-    advertised === DOCKER_HOST ? 'Start Docker' : `Pass its present address to --listen${ownAddresses()}`
+    advertised === DOCKER_HOST ? 'Start Docker' : `Pass its current address to --listen${ownAddresses()}`
   return (
     `this machine does not have the address ${address}, where brokers should listen for others. ${advice}. To let only this ` +
     'machine connect: --listen localhost'

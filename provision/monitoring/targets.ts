@@ -39,7 +39,9 @@ async function brokerCounts(target: HostsTarget): Promise<Map<number, number>> {
   const { nodes } = await hostsStatus(target)
   const known = nodes.filter(({ release }) => release !== null)
   if (known.length === 0)
-    throw new ProvisionError('no host says how many brokers it runs. To see why: npm run provision -- doctor')
+    throw new ProvisionError(
+      'no host reports how many brokers it runs. To see why: npm run provision -- doctor',
+    )
   const most = Math.max(...known.map(({ brokers }) => brokers.length))
   return new Map(nodes.map((node) => [node.id, known.includes(node) ? node.brokers.length : most]))
 }

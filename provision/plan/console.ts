@@ -210,7 +210,7 @@ export function weakenedBy(before: DesiredConsole | undefined, after: DesiredCon
   const ofPage = [
     isWider && `other machines can reach the web UI, at ${is.listen}`,
     rank(is.anonymous) > rank(was.anonymous) &&
-      `visitors of the web UI get the role ${is.anonymous} without a login`,
+      `users of the web UI get the role ${is.anonymous} without a login`,
     ...Object.entries(is.accounts ?? {}).map(
       ([name, role]) =>
         role === 'administrator' &&
@@ -223,8 +223,8 @@ export function weakenedBy(before: DesiredConsole | undefined, after: DesiredCon
         before?.signOn?.teams.find((team) => team.name === name)?.role !== role &&
         `the members of the team ${name} become administrators of the web UI`,
     ),
-    was.changes === false && is.changes !== false && 'visitors can change the cluster from the web UI',
-    was.export === false && is.export !== false && 'visitors can download messages from the web UI',
+    was.changes === false && is.changes !== false && 'users can change the cluster from the web UI',
+    was.export === false && is.export !== false && 'users can download messages from the web UI',
   ]
   const opensMetrics = before?.ports.metrics === undefined && after.ports.metrics !== undefined
   return [

@@ -91,7 +91,7 @@ export function describeReport({
     ...shortened(formatTable(rows).split('\n')),
     ...(remarks.length === 0 ? [] : ['', ...shortened(remarks)]),
     ...section(`${KEPT_TITLE}:`, shortened(keptSettings)),
-    ...section('Look twice at these changes:', risks.map(riskLine)),
+    ...section('Review these changes carefully:', risks.map(riskLine)),
     ...section('Topic keys:', shortened(encryption)),
     ...section('Not restored, because this cluster requires security:', access.leftOut),
     ...section('Access that ends (--keep-users keeps it):', shortened(access.goesAway)),

@@ -101,7 +101,7 @@ async function readSettings({ inventory, host }: Node): Promise<Member> {
     // The error below covers this case, too.
   }
   throw new ProvisionError(
-    `${host.name}: ${FILE} is not as brokerkit writes it. Nothing was changed there. To see what differs: npm run provision -- plan`,
+    `${host.name}: ${FILE} differs from what brokerkit writes. Nothing was changed there. To see what differs: npm run provision -- plan`,
   )
 }
 

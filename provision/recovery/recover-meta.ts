@@ -201,7 +201,7 @@ async function awaitRecovery(node: Node, { inventory }: HostsTarget): Promise<nu
       if (systemClock.monotonicMs() > deadline)
         throw new ProvisionError(
           `node ${id} runs again, but ${behind.length} of its partitions are not in sync yet, such as ${behind[0]}. ` +
-            'The broker goes on copying, which needs time and free disk space. To follow it: npm run provision -- status',
+            'The broker keeps copying, which needs time and free disk space. To follow it: npm run provision -- status',
         )
     }
     if (active === 'failed' || systemClock.monotonicMs() > deadline) {

@@ -121,7 +121,7 @@ export function inOnePlace({ file, folder, state, people, secrets, returned }: C
   return [
     ...(alone.length === 0
       ? []
-      : risk(only, `${name} has not got them yet.`, run('npm run provision -- secrets sync'))),
+      : risk(only, `${name} does not have them yet.`, run('npm run provision -- secrets sync'))),
     ...(state === 'uncommitted'
       ? risk(
           `only this machine has the latest ${name}`,

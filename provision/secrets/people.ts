@@ -110,10 +110,12 @@ async function refuseWords(name: string, publicKey?: string): Promise<void> {
   if (await isPublicKey(name))
     throw new ProvisionError(`${name} is a public key. The name of the person or job comes first`)
   if (!PERSON_NAME.test(name))
-    throw new ProvisionError(`"${name}" is not a name. A name has up to 64 letters, digits and . _ @ + -`)
+    throw new ProvisionError(
+      `"${name}" is not a valid name. A name has up to 64 letters, digits and . _ @ + -`,
+    )
   if (publicKey === undefined || (await isPublicKey(publicKey))) return
   throw new ProvisionError(
-    `"${publicKey}" is not a public age key, or has a typing error. It begins with age1, and this prints it: ` +
+    `"${publicKey}" is not a public age key, or has a typo. It begins with age1, and this prints it: ` +
       'npm run provision -- secrets new-key',
   )
 }

@@ -334,7 +334,7 @@ export class SshHost implements ForwardingHost {
 
   #complete(command: Command, { exitCode, ...output }: Collected): Output {
     if (exitCode === 'too much') {
-      throw new HostError(`${this.name}: ${summary(command)} printed too much output and was given up`)
+      throw new HostError(`${this.name}: ${summary(command)} printed too much output and was aborted`)
     }
     if (exitCode === undefined) throw this.#lost(command, false)
     return { ...output, exitCode }
@@ -358,7 +358,7 @@ export class SshHost implements ForwardingHost {
     if (this.#failure !== undefined)
       return new HostError(this.#failure.message).because(this.#failure.trouble)
     const what = timedOut
-      ? 'took too long and was given up'
+      ? 'took too long and was aborted'
       : 'ended without a result: the connection was lost'
     return new HostError(`${this.name}: ${summary(command)} ${what}`)
   }

@@ -174,7 +174,7 @@ export async function lookAtBucket(
 }
 
 export function noBackupText(release: string): string {
-  return `release ${release} knows no bucket, so THERE IS NO BACKUP of new records until: npm run provision -- upgrade`
+  return `release ${release} does not support a bucket, so THERE IS NO BACKUP of new records until: npm run provision -- upgrade`
 }
 
 /** The host needs only its user and the release. Another release may be in use. */

@@ -68,7 +68,7 @@ export function remarksOnRootDisks(
   if (file.aws !== undefined || ids.length === 0) return []
   return [
     `node${ids.length === 1 ? '' : 's'} ${ids.join(', ')}: brokerkit does not encrypt ${LOG_FOLDER}, because there is no dataDevice. ` +
-      `To encrypt records at rest, see ${ENCRYPTION_PAGE}. To keep it so, write "encrypt: false" for each of these nodes`,
+      `To encrypt records at rest, see ${ENCRYPTION_PAGE}. To keep it that way, write "encrypt: false" for each of these nodes`,
   ]
 }
 
@@ -94,7 +94,7 @@ function refuseMixedUp(seen: readonly SeenDevice[]): void {
     const own = found.elsewhere ?? encryption.elsewhere
     if (own === undefined) return []
     return [
-      `  ${name} is disk ${placeOfFolder(own)} (${own}), but the list has it in place ${placeOfFolder(folder)}`,
+      `  ${name} is disk ${placeOfFolder(own)} (${own}), but the list has it at position ${placeOfFolder(folder)}`,
     ]
   })
   if (moved.length === 0) return
@@ -198,7 +198,7 @@ function notEncrypted({ host, name, encryption }: DataDevice): string {
   const lacks = lacking(encryption)
   return (
     `${host.name}: ${name} is not encrypted${lacks === undefined ? '' : `, and ${lacks}`}. ` +
-    `To encrypt it, see ${ENCRYPTION_PAGE}. To keep it so, write "encrypt: false" beside the dataDevice`
+    `To encrypt it, see ${ENCRYPTION_PAGE}. To keep it that way, write "encrypt: false" beside the dataDevice`
   )
 }
 

@@ -107,7 +107,7 @@ function hasReplicas(node: Node, folder: string, partitions: readonly string[]):
   return new HostError(
     [
       `${host.name}: dataDevices has no disk for ${folder}, but that disk has ${partitions.length} of the node's replicas (${named}). The disk stays in use.`,
-      `To keep the disk, name it in place ${placeOfFolder(folder)} of dataDevices.`,
+      `To keep the disk, name it at position ${placeOfFolder(folder)} of dataDevices.`,
       `To move them to the node's other disks: npm run provision -- rebalance --empty-disk ${folder} --node ${inventory.id}`,
       `Then run this again. For a dead disk, see ${DISKS_PAGE}`,
     ].join('\n'),

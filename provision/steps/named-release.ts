@@ -240,7 +240,7 @@ async function whileUnpacked<T>(file: string, id: string, work: (folder: string)
     })
     if (!(await isRelease(folder, id))) {
       throw new ProvisionError(
-        `${file} is not release ${id} as it was made. Nothing was changed. If the file exists, delete it and run this again. If it came from a ` +
+        `${file} is not the original release ${id}. Nothing was changed. If the file exists, delete it and run this again. If it came from a ` +
           'host, somebody changed the release there.',
       )
     }

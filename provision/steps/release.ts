@@ -114,7 +114,7 @@ async function send(host: Host, release: Release, report: (text: string) => void
 
 function exchanged({ file, id }: Release): string {
   return (
-    `${file} is not release ${id} as it was made: it was changed or replaced. No host accepted it. Delete the file, and run this ` +
+    `${file} is not the original release ${id}: it was changed or replaced. No host accepted it. Delete the file, and run this ` +
     'again. If you do not know who changed it, check who can write there.'
   )
 }

@@ -60,7 +60,7 @@ export async function explainAccess(
   const explanation: string[] = []
   if (acl !== undefined) {
     explanation.push(`This rule of ${acl.principal} decides: ${ruleText(acl)}`)
-    if (!allowed) explanation.push('A rule that denies outweighs all others. kafka-acls --remove removes it.')
+    if (!allowed) explanation.push('A deny rule overrides all others. kafka-acls --remove removes it.')
   } else if (reason === 'super user') explanation.push('The user is in the setting super.users.')
   else if (allowed) explanation.push('It has no ACLs, and allow.everyone.if.no.acl.found is true.')
   else explanation.push('No rule allows it.', ...fixFor(file, question))

@@ -171,7 +171,7 @@ export function checkClientOptions(
   }
   const lacks = (what: string, lines: string): ProvisionError =>
     new ProvisionError(
-      `the brokers take no ${what} yet. Write this into ${file.path}, and run npm run provision:\n  ${lines}`,
+      `the brokers accept no ${what} yet. Write this into ${file.path}, and run npm run provision:\n  ${lines}`,
     )
   if (
     login === 'oauth' &&

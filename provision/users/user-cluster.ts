@@ -76,6 +76,6 @@ export async function changeInSteps(
     })
   }
   for (const failure of unconfirmed)
-    progress.line(`  one broker gets this only when it works again: ${failure}`)
+    progress.line(`  one broker gets this change only once it works again: ${failure}`)
   return [...unconfirmed]
 }

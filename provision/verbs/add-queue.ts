@@ -11,7 +11,7 @@ export const addQueue = userVerb<QueueSettings>({
   summary: 'add a work queue: a topic with a share group and dead letters',
   description:
     'Adds a queue to cluster.yaml and to the cluster. The queue jobs is the topic jobs, and the share group jobs that reads it from the beginning. ' +
-    'A job that fails comes again after 5 s, then after 10 s, and so on. After five deliveries it goes to the topic dlq.jobs.\n\n' +
+    'A job that fails is delivered again after 5 s, then after 10 s, and so on. After five deliveries it goes to the topic dlq.jobs.\n\n' +
     'For other settings, edit the entry and run apply. For example:\n' +
     'add-queue jobs --workers mailer --producers shop',
   arguments: [new Argument('<queue>', 'the name of its topic and of its share group')],

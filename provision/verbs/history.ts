@@ -8,9 +8,9 @@ const DEFAULT_RUNS = 10
 
 export const history = verb<{ readonly last?: number }>({
   name: 'history',
-  summary: 'show who has applied what, and when',
+  summary: 'show who applied what, and when',
   description:
-    'Shows the last runs that changed the cluster: who ran them and when, what they changed of cluster.yaml, and the release that ' +
+    'Shows the last runs that changed the cluster: who ran them and when, what they changed in cluster.yaml, and the release that ' +
     'the nodes used afterwards. The newest run comes last. One host that can be reached is enough.',
   options: [
     new Option('--last <count>', `how many runs to show (default: ${DEFAULT_RUNS})`).argParser(parseCount),

@@ -15,7 +15,7 @@ export const masterKey = verb<KeyRequest>({
   arguments: [new Argument('<name>', 'the name of the key, such as main').argParser(parseName)],
   options: [
     new Option('--rotate', 'add a new version, with which the brokers wrap all data keys again'),
-    new Option('--retire', 'after a rotation, take the earlier versions from the brokers').conflicts(
+    new Option('--retire', 'after a rotation, remove the earlier versions from the brokers').conflicts(
       'rotate',
     ),
     clusterNameOption(),

@@ -111,7 +111,7 @@ async function start(site: MirrorSite, { from, topics }: Options): Promise<Outco
     text: paragraphs(
       checkText(report),
       remarks,
-      'The mirror runs. To see how far it is: npm run provision -- mirror status',
+      'The mirror runs. To see its progress: npm run provision -- mirror status',
     ),
     json: { ok: true, ...report, remarks: [...report.remarks, ...remarks] },
   }

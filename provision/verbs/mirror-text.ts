@@ -8,7 +8,7 @@ import { formatTable } from '../operator/table.ts'
 
 const SHOWN = 20
 const SHOWN_OF_A_KIND = 8
-const DEEDS = { pause: 'Paused', resume: 'Resumed', recopy: 'The copy begins again for' }
+const DEEDS = { pause: 'Paused', resume: 'Resumed', recopy: 'The copy restarts for' }
 
 export function checkText(report: CheckReport): string {
   const { topics, groups, acls, neededBytes, freeBytes, bytesPerSecond, hours } = report
@@ -29,7 +29,7 @@ export function checkText(report: CheckReport): string {
             `Time: about ${timeText(hours * 3_600_000)}. A short read at the source got ${formatBytes(bytesPerSecond)}/s.`,
           ]),
     ],
-    list('This will not arrive:', report.staysBehind),
+    list('This will not be copied:', report.staysBehind),
     usersText(report.users),
     notes(report),
   )

@@ -7,7 +7,7 @@ import type { Action, Options } from './mirror-actions.ts'
 import { clusterNameOption, verb } from './verb.ts'
 
 const ACTIONS: Readonly<Record<Action, string>> = {
-  check: 'say what would arrive, and what it needs; changes nothing',
+  check: 'show what would be copied, and what it needs; changes nothing',
   start: 'check, and begin the copy; repeat it for a new password',
   status: 'show the lag and the problems',
   verify: 'compare all records of both clusters',
@@ -32,7 +32,7 @@ export const mirror = verb<Options>({
   name: 'mirror',
   summary: 'migrate from another Kafka, keeping the offsets',
   description: [
-    'Copies the topics of another Kafka with the same offsets. Their settings,\ngroup offsets and ACLs come along. The source is only read.\n',
+    'Copies the topics of another Kafka with the same offsets. Their settings,\ngroup offsets and ACLs are copied too. The source is only read.\n',
     ...Object.entries(ACTIONS).map(([name, text]) => `  ${name.padEnd(11)}${text}`),
     "\nFor example: mirror start --from old.properties --topics 'orders.*'",
     '\nExit code: 3 if check, status, verify or a dry run finds a problem.',
@@ -62,7 +62,7 @@ export const mirror = verb<Options>({
       '--trim-topics <patterns>',
       'cut-over: delete the records of these topics that the source has deleted',
     ).argParser(parsePatterns),
-    new Option('--dry-run', 'cut-over, fail-over: only say what would happen'),
+    new Option('--dry-run', 'cut-over, fail-over: only show what would happen'),
     new Option('--yes', 'do not ask'),
     clusterNameOption(),
   ],

@@ -16,8 +16,8 @@ export function recoveryOptions(): Option[] {
   return [
     new Option('--yes', 'do not ask'),
     new Option('--accept-loss', 'continue even if records are lost, or may be lost'),
-    new Option('--accept-settings', 'let settings get less safe, such as a shorter retention'),
-    new Option('--keep-users', 'keep the present users, passwords, ACLs and delegation tokens'),
+    new Option('--accept-settings', 'accept less safe settings, such as a shorter retention'),
+    new Option('--keep-users', 'keep the current users, passwords, ACLs and delegation tokens'),
     clusterNameOption(),
   ]
 }

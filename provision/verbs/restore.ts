@@ -119,7 +119,7 @@ export const restore = verb<RestoreOptions>({
       '--keep-records',
       'with --topic or --from-bucket: turn retention off, so that expired records stay',
     ).conflicts('purge'),
-    way('--check', 'say whether the backup in the bucket is usable, and what it lacks'),
+    way('--check', 'check whether the backup in the bucket is usable, and what it lacks'),
     new Option(
       '--max-age <time>',
       'with --check: fail if a restore would go back further (default: 10m, if the cluster answers)',

@@ -39,8 +39,8 @@ export const schemas = verb<Options>({
       '--command-config <file>',
       'authentication and TLS settings for the source, such as basic.auth.user.info',
     ),
-    new Option('--accept-loss', 'with rewrite: take new schemas again, although earlier ones are lost'),
-    new Option('--dry-run', 'only say what an import would do'),
+    new Option('--accept-loss', 'with rewrite: accept new schemas again, although earlier ones are lost'),
+    new Option('--dry-run', 'only show what an import would do'),
     new Option('--to <file>', 'use the registry that these client settings name, such as one in a container'),
     clusterNameOption(),
   ],
@@ -117,7 +117,7 @@ async function rewrite(registries: readonly Registry[], acceptsLoss: boolean): P
     )
   if (isLost) await ask(registries[0]!, '?acceptLoss=true')
   const text = isLost
-    ? `${wrote} They take new schemas again. The ids of lost schemas are not given again.`
+    ? `${wrote} They accept new schemas again. The ids of lost schemas are not reused.`
     : wrote
   return { exitCode: EXIT_CODES.done, text, json: { ok: true, records, acceptedLoss: isLost } }
 }
@@ -131,21 +131,21 @@ async function importFrom(source: Registry, ours: Registry, isTrial: boolean): P
       [
         `nothing was imported, because ${clashes.length} ${clashes.length === 1 ? 'version clashes' : 'versions clash'}:`,
         ...clashes.slice(0, SHOWN_LINES).map((clash) => `  ${inLine(clash, 500)}`),
-        'An id must never mean two schemas. Import into a cluster whose registry has not given these ids.',
+        'An id must never mean two schemas. Import into a cluster whose registry has not assigned these ids.',
       ].join('\n'),
     )
   const text = [
     `${isTrial ? 'An import would add' : 'Added'} ${added} versions. The source has ${subjects} subjects, and ${present} of their versions were here already.`,
-    ...listed('LEFT OUT, because this registry has no such thing', leftOut),
+    ...listed('LEFT OUT, because this registry does not support it', leftOut),
     ...listed('NOT VALID HERE, because this registry cannot parse them', invalid),
     ...(invalid.length === 0 ? [] : [IF_INVALID]),
-    ...listed('NOT TAKEN OVER, because an import changes nothing that is here already', differences),
+    ...listed('NOT IMPORTED, because an import changes nothing that is here already', differences),
     ...(reusedIds.length === 0
       ? []
       : [
-          `THIS CLUSTER MAY HAVE GIVEN IDS SUCH AS ${reusedIds[0]} BEFORE, until a deletion or a restore took its schemas. Its old records with such an id now get the imported schema. That is right only if the source has the same schemas. If it has not, delete those records before anybody reads them.`,
+          `THIS CLUSTER MAY HAVE ASSIGNED IDS SUCH AS ${reusedIds[0]} BEFORE, until a deletion or a restore removed its schemas. Its old records with such an id now get the imported schema. That is right only if the source has the same schemas. If it does not, delete those records before anybody reads them.`,
         ]),
-    'Repeat the import after the source has stopped taking new schemas. Only then let producers register here.',
+    'Repeat the import after the source has stopped accepting new schemas. Only then let producers register here.',
   ]
   return { exitCode: EXIT_CODES.done, text: text.join('\n'), json: { ok: true, dryRun: isTrial, ...result } }
 }

@@ -14,8 +14,8 @@ import type { Verb } from './verb.ts'
 const ACTIONS = {
   list: ['list', 'show the people and the secrets; needs no key'],
   'new-key': ['new-key [--out FILE]', 'make your age key, and print its public key'],
-  add: ['add NAME [PUBLIC-KEY]', 'let a person or job in (default: you); the first add creates the file'],
-  remove: ['remove NAME', 'take a person or job out, and say what to rotate'],
+  add: ['add NAME [PUBLIC-KEY]', 'add a person or job (default: you); the first add creates the file'],
+  remove: ['remove NAME', 'remove a person or job, and list what to rotate'],
   sync: ['sync', 'merge the file and .brokerkit now; also resolves a conflict from git'],
 } as const
 

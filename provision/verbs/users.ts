@@ -123,7 +123,7 @@ export const addUser = userVerb<UserSettings & PasswordOptions>({
     listOption('--describe-configs <topics>', 'topics that the user may see the settings of'),
     listOption('--alter-configs <topics>', 'topics that the user may change the settings of'),
     listOption('--streams <ids>', 'Streams applications that the user may run and reset'),
-    listOption('--connect <ids>', 'the group.id of workers of Connect that the user may run'),
+    listOption('--connect <ids>', 'the group.id of Connect workers that the user may run'),
     new Option('--monitor', 'the user may see all topics, groups and settings, but no records'),
     new Option('--admin', 'the user may do everything'),
     new Option('--login <kind>', 'how the user logs in, if not by password').choices(LOGINS),
@@ -316,7 +316,7 @@ function questionOf([user, operation, resource]: readonly string[], host: string
 function oneOf<Word extends string>(typed: string, codes: Readonly<Record<Word, number>>): Word {
   const words = Object.keys(codes) as Word[]
   const found = words.find((word) => word.toLowerCase() === typed.toLowerCase().replaceAll(/[-_]/g, ''))
-  if (found === undefined) throw new UsageError(`${typed} is none of ${words.join(', ')}`)
+  if (found === undefined) throw new UsageError(`${typed} is not one of ${words.join(', ')}`)
   return found
 }
 
@@ -344,7 +344,7 @@ function clientOptions(): Option[] {
       .choices(CLIENT_NAMES)
       .default('java'),
     new Option('--mechanism <name>', 'the SASL mechanism, if not the first of these').choices(MECHANISMS),
-    new Option('--listener <name>', "the listener (default: the first that takes the user's login)"),
+    new Option('--listener <name>', "the listener (default: the first that accepts the user's login)"),
   ]
 }
 

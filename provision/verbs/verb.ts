@@ -217,7 +217,7 @@ export const DEFAULT_THROTTLE_MIB = 50
 export function throttleOption(otherwise: 'none' | number = DEFAULT_THROTTLE_MIB): Option {
   return new Option(
     '--throttle <MiB/s>',
-    `the most that each node sends or receives while replicas are copied (default: ${otherwise})`,
+    `the maximum rate at which each node sends or receives while replicas are copied (default: ${otherwise})`,
   ).argParser(parseRate)
 }
 

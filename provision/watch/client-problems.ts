@@ -98,12 +98,12 @@ const MISTAKES: readonly Mistake[] = [
   {
     kind: 'client-login-fails',
     said: /^login failed: (the mechanism is not enabled|the user has no password for)/,
-    cause: "the client's sasl.mechanism does not fit. The default of many clients is GSSAPI.",
+    cause: "the client's sasl.mechanism does not match the listener. The default of many clients is GSSAPI.",
   },
   {
     kind: 'client-login-fails',
     said: /^login failed: wrong password/,
-    cause: 'the client has an old or mistyped password, or somebody guesses.',
+    cause: 'the client has an old or mistyped password, or somebody is guessing passwords.',
     command: (field) =>
       say(
         `give the client the right password. If it is lost (this cuts off all clients of the user): ${PROVISION} reset-password ${plain(field('user'), 'USER')}`,
@@ -112,7 +112,7 @@ const MISTAKES: readonly Mistake[] = [
   {
     kind: 'client-login-fails',
     said: /^login failed: unknown user/,
-    cause: 'the name is mistyped, the user was removed, or somebody guesses.',
+    cause: 'the name is mistyped, the user was removed, or somebody is guessing passwords.',
     command: (field) =>
       fix`correct the name in the client. If the user should exist: [[${PROVISION} add-user ${plain(field('user'), 'USER')}]]`,
   },

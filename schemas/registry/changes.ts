@@ -131,7 +131,7 @@ export function deleteMode({ modes }: State, subject: string | null): Decision<M
 export function discard(state: State, offset: number): Decision<number> {
   const key = state.unreadable.find((one) => one.offset === offset)?.key
   if (key === undefined)
-    throw new Refusal('noPath', `The record at offset ${offset} is not an unreadable one.`)
+    throw new Refusal('noPath', `The record at offset ${offset} is not among the unreadable records.`)
   const entry = presentEntry(state, key)
   return {
     answer: offset,

@@ -164,7 +164,7 @@ export class Follower {
     if (!(await this.#extend(copy, leader)))
       throw new KafkaError(
         'OFFSET_NOT_AVAILABLE',
-        `Records of ${this.#topic} were deleted during the reading.`,
+        `Records of ${this.#topic} were deleted while the registry was reading them.`,
       )
   }
 
@@ -173,7 +173,7 @@ export class Follower {
     if (after < before)
       this.#logger.error(
         { topic: this.#topic, highestIdBefore: before, highestId: after },
-        'the topic has lost schemas; their ids will not be given again',
+        'the topic has lost schemas; their ids will not be reused',
       )
     this.formerHighestId = Math.max(this.formerHighestId, before)
     this.#copy = copy

@@ -51,7 +51,7 @@ export function metricsOf(
   return [
     ...metric(
       'current',
-      '1 if the last reading of the topic has worked.',
+      '1 if the last read of the topic succeeded.',
       Number(follower.isLoaded && !follower.failure),
     ),
     ...metric('subjects', 'Subjects, with the soft-deleted ones.', state.counts.subjects),

@@ -33,7 +33,10 @@ export class JudgeThread {
   /** Rejects with a Refusal. */
   readonly ask: Judge = async (name, ...given) => {
     if (this.#waiting >= MAX_WAITING)
-      throw new Refusal('unavailable', `${MAX_WAITING} schemas wait for a check already. Try again later.`)
+      throw new Refusal(
+        'unavailable',
+        `${MAX_WAITING} schemas are already waiting for a check. Try again later.`,
+      )
     const answer = this.#questions.then(() => this.#ask({ name, given }))
     this.#questions = answer.catch(() => {})
     this.#waiting += 1
@@ -52,7 +55,7 @@ export class JudgeThread {
   }
 
   async #ask(question: Question): Promise<unknown> {
-    if (this.#isClosed) throw new Refusal('unavailable', 'The registry stops.')
+    if (this.#isClosed) throw new Refusal('unavailable', 'The registry is stopping.')
     clearTimeout(this.#idle)
     const worker = (this.#worker ??= startThread())
     const { promise, resolve, reject } = Promise.withResolvers<unknown>()

@@ -262,7 +262,7 @@ async function registerSchema(call: Call, name: string): Promise<object> {
       return register(state, judge, offer, { text, mayRead: (to) => mayReadVersion(caller, state, to) })
     }))
   if (mayReuseId) {
-    const warning = `The id ${version.id} is not above the ids that this cluster has used. If a deletion or a restore took its schemas, old records with this id now get the imported schema. Import only from the registry that gave the id.`
+    const warning = `The id ${version.id} is not above the ids that this cluster has used. If a deletion or a restore removed its schemas, old records with this id now get the imported schema. Import only from the registry that assigned the id.`
     call.logger.warn({ subject: version.subject, user: caller.name }, warning)
     call.warn(warning)
   }

@@ -158,6 +158,6 @@ function routeOf(method: string, path: string): { route: (typeof ROUTES)[string]
       named: given.filter((_, at) => found.parts[at] === '*').map(decodeURIComponent),
     }
   } catch {
-    throw new Refusal('badRequest', `The path ${shown(path)} has a wrong escape. Write % as %25.`)
+    throw new Refusal('badRequest', `The path ${shown(path)} has an invalid escape. Write % as %25.`)
   }
 }

@@ -35,7 +35,7 @@ export async function optionsOf(keys: Keys, logger: Logger): Promise<RegistryOpt
     )
   if (/true|required/i.test(`${own.text('ssl.client.auth')} ${own.text('ssl.client.authentication')}`))
     throw new ConfigError(
-      "It takes no certificates of clients. Leave out ssl.client.auth: callers log in as the cluster's users.",
+      "It does not accept client certificates. Leave out ssl.client.auth: callers log in as the cluster's users.",
     )
   const method = own.choice('authentication.method', ['NONE', 'BASIC', 'OPTIONAL'])
   if (
@@ -47,7 +47,7 @@ export async function optionsOf(keys: Keys, logger: Logger): Promise<RegistryOpt
       'It can check credentials only at a listener with SASL. Set kafkastore.security.protocol=SASL_SSL with credentials, or let anybody in with authentication.method=NONE.',
     )
   const ignored = own.keys().filter((key) => !KNOWN.test(key))
-  if (ignored.length > 0) logger.warn({ keys: ignored }, 'these settings change nothing here')
+  if (ignored.length > 0) logger.warn({ keys: ignored }, 'these settings have no effect')
   const listenersOf = (key: string): Listener[] | undefined =>
     own.list(key)?.map((text) => listenerOf(key, text, tlsOf(own, logger, method === 'OPTIONAL')))
   const listeners = listenersOf('listeners')

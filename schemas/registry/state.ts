@@ -175,7 +175,7 @@ export class State {
     const former = this.version(subject, version.version)
     const other = this.withId(id).find((one) => one !== former)
     if (other !== undefined && other.schema !== version.schema && !other.deleted && !version.deleted)
-      throw new Error(`it gives the id ${id} to a second schema`)
+      throw new Error(`it assigns the id ${id} to a second schema`)
     this.#remove(former)
     const versions = this.#subjects.get(subject) ?? []
     versions.splice(versions.findLastIndex((one) => one.version < version.version) + 1, 0, version)

@@ -103,7 +103,7 @@ export class Store {
   /** `decide` runs again whenever another change came first. */
   async change<Answer>(decide: Decide<Answer>): Promise<Answer> {
     if (this.#waiting >= MAX_WAITING_CHANGES)
-      throw new Refusal('unavailable', `${MAX_WAITING_CHANGES} changes wait already. Try again later.`)
+      throw new Refusal('unavailable', `${MAX_WAITING_CHANGES} changes are already waiting. Try again later.`)
     const untilMs = performance.now() + this.#options.timeoutMs
     const change = this.#changes.then(() => this.#change(decide, untilMs))
     this.#changes = change.catch(() => {})
@@ -168,7 +168,7 @@ export class Store {
     if (repair === undefined && !decision.isRewrite && !isWhole)
       throw new Refusal(
         'store',
-        `The registry only reads, because offsets 0 to ${from - 1} of ${this.#options.topic} were deleted, and their schemas are missing. ` +
+        `The registry is read-only, because offsets 0 to ${from - 1} of ${this.#options.topic} were deleted, and their schemas are missing. ` +
           `Restore the topic: docs/runbooks/removed-files.md#schemas-are-lost. To continue without these schemas, type: brokerkit schemas rewrite --accept-loss`,
       )
     await this.#mustBeOnlyWriter(leader, hasForeignRecords)
@@ -204,7 +204,7 @@ export class Store {
     if (first === undefined) return
     throw new Refusal(
       'store',
-      `The registry only reads, because it cannot use the record at offset ${first.offset} of ${this.#options.topic}: ${first.reason}. ` +
+      `The registry is read-only, because it cannot use the record at offset ${first.offset} of ${this.#options.topic}: ${first.reason}. ` +
         `If a newer release has written it, run that release. To continue without that record, and without any schema or setting in it, type: brokerkit schemas discard ${first.offset}`,
     )
   }
@@ -213,7 +213,7 @@ export class Store {
     if (!(await leader.checksLogEnd()))
       throw new Refusal(
         'notPermitted',
-        `The registry only reads, because the broker that leads ${this.#options.topic} cannot check where its log ends. Upgrade all brokers to this release of brokerkit.`,
+        `The registry is read-only, because the broker that leads ${this.#options.topic} cannot check where its log ends. Upgrade all brokers to this release of brokerkit.`,
       )
     if (!hasForeignRecords || performance.now() - this.#aloneAtMs < OTHERS_CHECK_MS) return
     const { describeGroup } = await import('../../client/admin/groups.ts')
@@ -223,7 +223,7 @@ export class Store {
     if (group?.members.length)
       throw new Refusal(
         'notPermitted',
-        `The registry only reads, because another kind of registry runs at ${group.members[0]!.host} in the group ${OTHER_REGISTRIES_GROUP}. Send changes there, or stop it.`,
+        `The registry is read-only, because another kind of registry runs at ${group.members[0]!.host} in the group ${OTHER_REGISTRIES_GROUP}. Send changes there, or stop it.`,
       )
     this.#aloneAtMs = performance.now()
   }

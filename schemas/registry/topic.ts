@@ -139,7 +139,7 @@ export class Leader {
     if (own.some(({ name, value }) => name === STATE_KEY && value))
       throw new Refusal(
         'notPermitted',
-        `The registry only reads, because ${this.#name} is mirrored from another cluster. Send changes to the registry of that cluster. ` +
+        `The registry is read-only, because ${this.#name} is mirrored from another cluster. Send changes to the registry of that cluster. ` +
           `To move the registry here, type: npm run provision -- mirror cut-over --topics ${this.#name}`,
       )
     if (!own.some(({ name }) => name === GUARD_KEY)) checked(await this.#set(GUARDED))

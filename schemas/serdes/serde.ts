@@ -110,7 +110,7 @@ export class SchemaSerde<T = unknown> {
     const { schema, useLatest, id, part = 'value' } = this.#options
     if (schema === undefined && id === undefined && !useLatest)
       throw new TypeError(
-        'This serde only reads. To write, give it one of the options schema, useLatest and id.',
+        'This serde is read-only. To write, give it one of the options schema, useLatest and id.',
       )
     return writerOf(this.#registry, this.#type, this.#options, { topic, part })
   }

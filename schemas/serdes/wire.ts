@@ -60,7 +60,7 @@ export async function parseWithReferences(
         throw new SchemaError(`The schema has more than ${MAX_REFERENCES} references.`)
       if (names.has(name)) {
         warn?.(
-          `The schema's references name ${name} in two different ways, and only the first one counts. Use the same version in all references.`,
+          `The schema's references name ${name} in two different ways, and only the first one is used. Use the same version in all references.`,
         )
         continue
       }

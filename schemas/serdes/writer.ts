@@ -101,7 +101,7 @@ export function ownSchemaOf(
     list: WriterOptions['references'] = [],
     depth = 0,
   ): TextWithReferences => {
-    if (depth > MAX_REFERENCE_DEPTH) throw new SchemaError('The references of the schema form a circle.')
+    if (depth > MAX_REFERENCE_DEPTH) throw new SchemaError('The references of the schema form a cycle.')
     return {
       text: textOf(given),
       references: list.map((one) =>

@@ -245,11 +245,11 @@ export class ProcessorStep implements Step {
         }
         if (row.key === firing?.key && row.value <= firing.value)
           throw new RangeError(
-            `The timer of ${shown(key)} would fire without end. Set it to a time after ${plan.timeOf(firing)}.`,
+            `The timer of ${shown(key)} would fire endlessly. Set it to a time after ${plan.timeOf(firing)}.`,
           )
         if (this.#method === 'processValues' && !isDeepStrictEqual(key, this.#inHand?.key))
           throw new StreamsError(
-            'processValues() can set a timer only for the key in hand. Use process() for other keys.',
+            'processValues() can set a timer only for the current key. Use process() for other keys.',
           )
         rows.put(row)
       },

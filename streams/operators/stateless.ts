@@ -64,7 +64,9 @@ export function branch(branches: readonly { readonly child: string; readonly tes
 function withPair(method: string, { timestamp, headers }: StreamRecord, pair: unknown): StreamRecord {
   const { key, value } = Object(checkResult(method, pair)) as Partial<StreamRecord>
   if (key === undefined || value === undefined)
-    throw new TypeError(`The function of ${method}() must give { key, value }, but gave ${shown(pair)}.`)
+    throw new TypeError(
+      `The function of ${method}() must return { key, value }, but returned ${shown(pair)}.`,
+    )
   return recordOf(checkResult(method, key), checkResult(method, value), timestamp, headers)
 }
 

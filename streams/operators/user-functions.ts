@@ -30,12 +30,12 @@ function refusePromise(method: string, result: unknown): unknown {
     return result
   // An unhandled rejection would end the process before the message appears.
   if (types.isPromise(result)) result.catch(() => {})
-  throw new StreamsError(`The function of ${method}() gave a promise. ${USE_MAP_ASYNC}`)
+  throw new StreamsError(`The function of ${method}() returned a promise. ${USE_MAP_ASYNC}`)
 }
 
 export function checkResult(method: string, result: unknown): unknown {
   if (result === undefined)
-    throw new TypeError(`The function of ${method}() gave undefined. Return a value, or null for none.`)
+    throw new TypeError(`The function of ${method}() returned undefined. Return a value, or null for none.`)
   return refusePromise(method, result)
 }
 

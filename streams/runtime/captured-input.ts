@@ -51,7 +51,7 @@ export class CapturedInput implements TopicPartition {
     const { topics } = this.#around
     if (topics.countOf(this.topic) !== this.#partitions)
       throw new StreamsError(
-        `Topic ${this.topic} has got more partitions, so the changes of a row may no longer be in order. ${this.#confirmAdvice('the application had read all changes before that')}${refillAdvice(tableOfTopic(this.topic))} ${topics.resetAdvice}`,
+        `Topic ${this.topic} has gained partitions, so the changes of a row may no longer be in order. ${this.#confirmAdvice('the application had read all changes before that')}${refillAdvice(tableOfTopic(this.topic))} ${topics.resetAdvice}`,
       )
     this.#skipTo(offset)
     if (waiting === undefined && lag === 0) this.#currentMs = Date.now()

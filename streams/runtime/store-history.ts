@@ -144,7 +144,7 @@ export class StoreHistory {
     if (
       !entries.some(({ topic, steps }) => store.topics.includes(topic) && steps.includes(store.fingerprint))
     )
-      return `Store ${store.plan.name} was filled by other steps than it has before it now, so it would mix old and new results.${harm}`
+      return `Store ${store.plan.name} was filled by different steps from those that precede it now, so it would mix old and new results.${harm}`
     this.#settings.warn(
       `Store ${store.plan.name} was also filled by another version of the topology, as in a rollback. It continues with the results of both.${harm}`,
     )

@@ -242,7 +242,7 @@ export class Topics {
       const [name, shape] = shapeMark(store)
       if (!missing.includes(topic) && (marks.get(name) ?? shape) !== shape)
         throw new StreamsError(
-          `The topology has changed. It wants ${store.shape} in store ${store.name}, and the stored rows have another kind or window size. Undo the change, or give the store a new name. ${this.resetAdvice}`,
+          `The topology has changed. It expects ${store.shape} in store ${store.name}, and the stored rows have a different kind or window size. Undo the change, or give the store a new name. ${this.resetAdvice}`,
         )
       const stored = missing.includes(topic) ? 0 : (marks.get(formatMark(store)[0]) ?? 0)
       for (const [index, wanted] of (store.formats ?? []).entries()) {
@@ -256,7 +256,7 @@ export class Topics {
         )
           continue
         throw new StreamsError(
-          `The topology has changed. The ${part} in store ${store.name} were written as ${had}, and it wants ${wanted}. Undo the change of the serde, or give the store a new name. ${this.resetAdvice}`,
+          `The topology has changed. The ${part} in store ${store.name} were written as ${had}, and it expects ${wanted}. Undo the change of the serde, or give the store a new name. ${this.resetAdvice}`,
         )
       }
     }

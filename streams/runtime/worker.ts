@@ -151,7 +151,7 @@ export class Worker {
     this.#reportStraggler(shift)
     if (this.peers.length === 1 && shift.tasks.running.some(({ isAheadOfOffsets }) => isAheadOfOffsets))
       this.#around.settings.warn(
-        'Stopping. Some records still wait for their turn, and the next start takes them. Java and earlier releases would repeat the records behind them. Before you change to these, stop the producers of its input, and run it until its lag is 0.',
+        'Stopping. Some records still wait for their turn, and the next start takes them. Java and earlier releases would repeat the records after them. Before you change to these, stop the producers of its input, and run it until its lag is 0.',
       )
   }
 
@@ -175,7 +175,7 @@ export class Worker {
       },
       onLost: () => {
         this.peers = []
-        const why = `Group ${settings.applicationId} has gone on without this process. It was cut off, or blocked for longer than session.timeout.ms.`
+        const why = `Group ${settings.applicationId} has continued without this process. It was cut off, or blocked for longer than session.timeout.ms.`
         this.interrupt(new KafkaError('UNKNOWN_MEMBER_ID', why))
       },
     })
@@ -249,7 +249,7 @@ export class Worker {
     if (wait === undefined || performance.now() < this.#delayWarnedMs + DELAY_WARNING_MS) return
     this.#delayWarnedMs = performance.now()
     this.#around.settings.warn(
-      `The record at ${placeText(wait.record)} has no row to join yet, and topic ${wait.table} keeps getting new keys with old times. This record and the ones behind it wait until its row comes or that load ends. To join only the rows that have arrived, set max.task.idle.ms=0.`,
+      `The record at ${placeText(wait.record)} has no row to join yet, and topic ${wait.table} keeps getting new keys with old times. This record and the ones after it wait until its row comes or that load ends. To join only the rows that have arrived, set max.task.idle.ms=0.`,
     )
   }
 

@@ -85,7 +85,7 @@ function claim(parent: string): [string, FileLock] {
     const lock = lockOf(path.join(folder, 'lock'))
     if (lock !== undefined) return [folder, lock]
   }
-  throw new Error(`${MAX_PROCESSES} processes use it, or its file system gives no locks.`)
+  throw new Error(`${MAX_PROCESSES} processes use it, or its file system does not support locks.`)
 }
 
 /** Empties a lock file that something has written to. */

@@ -33,7 +33,7 @@ export interface Failure {
 const WARNINGS_A_MINUTE = 10
 const MAX_REASON_CHARS = 1000
 const DROPS: Readonly<Record<DropReason, string>> = {
-  late: 'its window has closed. A longer grace takes such records',
+  late: 'its window has closed. A longer grace period accepts such records',
   expired: 'the other table has deleted its window. A longer retention of that window keeps it',
   null: 'its key or value is null',
 }

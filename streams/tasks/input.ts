@@ -138,7 +138,9 @@ export function decoded(
       record.timestamp =
         value === null ? Math.max(0, partition?.timeMs ?? input.timestamp) : source.timestamp(record)
     if (!Number.isSafeInteger(record.timestamp) || record.timestamp < 0)
-      throw new RangeError(`${inspect(record.timestamp)} is no whole number of milliseconds since the epoch.`)
+      throw new RangeError(
+        `${inspect(record.timestamp)} is not a whole number of milliseconds since the epoch.`,
+      )
     if (partition !== undefined && record.timestamp > partition.timeMs)
       partition.checkTime?.(record.timestamp, input)
     return record

@@ -40,8 +40,8 @@ export class Placement {
     )
     if (stray === undefined || other === undefined) return
     throw new StreamsError(
-      `The key at ${stray} is in another partition than topic ${other.name} has for it, so their records would miss each other. ` +
-        "Its producer has another partitioner than Java's, such as the default of librdkafka. Read that topic with stream(…).repartition(), and add .toTable() for a table.",
+      `The key at ${stray} is not in the partition that topic ${other.name} uses for it, so their records would miss each other. ` +
+        "Its producer has a different partitioner from Java's, such as the default of librdkafka. Read that topic with stream(…).repartition(), and add .toTable() for a table.",
     )
   }
 }

@@ -94,7 +94,7 @@ export class KeptCluster implements Calls {
       mkdirSync(this.#folder, { mode: 0o700 })
     } catch (cause) {
       const why = (cause as Error).message
-      throw new Error(`The brokers' folder cannot be made (${why}). Set TMPDIR to a writable folder.`, {
+      throw new Error(`The brokers' folder cannot be created (${why}). Set TMPDIR to a writable folder.`, {
         cause,
       })
     }

@@ -179,7 +179,7 @@ await describeInBrowser('the page', (open) => {
 
     await page.getByRole('link', { name: 'Channels' }).click()
     await button(page, 'Test ops').click()
-    await page.getByText('ops has taken the test message.').waitFor()
+    await page.getByText('ops has accepted the test message.').waitFor()
     expect(received).toBeGreaterThan(0)
 
     await page.getByRole('link', { name: 'Audit log' }).click()

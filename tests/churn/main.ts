@@ -26,7 +26,7 @@ interface Options {
 
 function number(text: string): number {
   const value = Number(text)
-  if (!Number.isFinite(value) || value < 0) throw new InvalidArgumentError('a number from 0 on')
+  if (!Number.isFinite(value) || value < 0) throw new InvalidArgumentError('a number of 0 or more')
   return value
 }
 

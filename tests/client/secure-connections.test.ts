@@ -291,7 +291,7 @@ describe('OAUTHBEARER', () => {
       ...login('OAUTHBEARER', ''),
       'sasl.oauthbearer.token.endpoint.url': `file:${file}`,
     })
-    await expect(cluster.metadata([])).rejects.toThrow('has given something that is not a token')
+    await expect(cluster.metadata([])).rejects.toThrow('has returned something that is not a token')
     writeFileSync(file, `${provider.token({ sub: 'dora' })}\r\n`)
     expect((await createToken(cluster, {})).owner).toBe('User:dora')
   })

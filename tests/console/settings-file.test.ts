@@ -82,7 +82,7 @@ test.each([
   ['{"chanels": {"ops": "hunter2"}}', /chanels is not a setting. Did you mean channels\?$/],
   ['{"kafka": {"a": "{"}, "channels": {"a": "b"}, "kafka": {}}', /has the key "kafka" twice/],
   ['{"key": hunter2}', /secrets.json is not JSON\.$/],
-  ['{"key": "hunter2"}', /key must be a random text of at least 16 characters\.$/],
+  ['{"key": "hunter2"}', /key must be a random string of at least 16 characters\.$/],
 ])('the secrets %s are refused, and not quoted', (text, message) => {
   const file = fileWith('console.json', { ...LEAST, secretsFile: fileWith('secrets.json', text) })
   expect(() => readSettingsFile(file, {})).toThrow(message)

@@ -71,7 +71,7 @@ test(
     kafka.mount('/proc/self/mountinfo', '1 1 8:1 /keys /etc/kafka/secrets ro\n')
     await kafka.start()
     expect(await runOurs(create, { env })).toMatchObject({ code: 0 })
-    expect(kafka.output).not.toContain('on no volume')
+    expect(kafka.output).not.toContain('not on a volume')
   },
   TIMEOUT_MS,
 )

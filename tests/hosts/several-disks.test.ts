@@ -59,7 +59,7 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'several disks on a host', ([
   test('another order is refused', async () => {
     name(1, 3, 2)
     await expect(used.trial.provision()).rejects.toThrow(
-      `is disk 3 (${LOGS}3), but the list has it in place 2`,
+      `is disk 3 (${LOGS}3), but the list has it at position 2`,
     )
   })
 

@@ -59,7 +59,7 @@ await describeWith(hostsWithEtcd, 'the workers of three hosts', (needed) => {
   test('doctor names a stopped worker, stop ends all, and start brings them back', async () => {
     const { trial } = used
     await trial.onHost(2, 'systemctl stop connect')
-    expect((await trial.commandLine('doctor')).stdout).toContain('Connect on node 2 is not ready')
+    expect((await trial.commandLine('doctor')).stdout).toContain('Connect worker on node 2 is not ready')
     expect(await trial.commandLine('stop')).toMatchObject(DONE)
     expect(await trial.property(1, 'connect', 'ActiveState')).toBe('inactive')
     expect(await trial.commandLine('start')).toMatchObject(DONE)

@@ -323,7 +323,7 @@ await describeWith(standInTools, 'the stack on a stand-in for AWS', (tools) => {
     async () => {
       await writeFile(clusterFile, clusterYaml({ aws: { instanceType: 'c8g.2xlarge' } }))
       expect(await refusal(plannedChanges())).toMatch(
-        /c8g\.2xlarge has another processor architecture than demo-1 was made for/,
+        /c8g\.2xlarge has a different CPU architecture from the one that demo-1 was made for/,
       )
       await writeFile(clusterFile, clusterYaml())
       await synthesize()
@@ -353,7 +353,7 @@ await describeWith(standInTools, 'the stack on a stand-in for AWS', (tools) => {
       await aws.s3Put(BUCKET)
       await writeFile(clusterFile, clusterYaml({ aws: REMOTE }))
       expect(await refusal(synthesize())).toMatch(
-        /would make every machine a second time.* npm run move-state/,
+        /would create every machine a second time.* npm run move-state/,
       )
       await moveState(await readClusterFile(clusterFile), aws.environment)
       await rm(path.join(folder, '.brokerkit/demo'), { recursive: true })

@@ -23,25 +23,25 @@ const WITHOUT_RECOVERY = ', alarms: { recover: false }'
 
 /** The cluster files that a plan refuses, by their error messages. */
 const REFUSED: Readonly<Record<string, string>> = {
-  'c7i.large has fewer than 8 vCPUs: choose another aws.instanceType, as c7i.2xlarge or c6i.2xlarge, or accept: [cores] in the cluster file':
+  'c7i.large has fewer than 8 vCPUs: choose another aws.instanceType, such as c7i.2xlarge or c6i.2xlarge, or accept: [cores] in the cluster file':
     ofType('c7i.large', '', 'accept: [memory]'),
-  'c5.large has too little memory: a node needs 7168 MiB (system 1024, broker 5120, quorum 1024, console 512, less 512 of page cache that the broker can spare): choose another aws.instanceType, as m7i.large or m6i.large, or lower broker.memoryMiB':
+  'c5.large has too little memory: a node needs 7168 MiB (system 1024, broker 5120, quorum 1024, console 512, less 512 of page cache that the broker can spare): choose another aws.instanceType, such as m7i.large or m6i.large, or lower broker.memoryMiB':
     ofType('c5.large', '', 'accept: [cores]'),
-  'c7g.2xlarge has too little memory: a node needs 16384 MiB (system 1024, broker 14336, quorum 1024, console 512, less 512 of page cache that the broker can spare): choose another aws.instanceType, as m7g.2xlarge or m6g.2xlarge, or lower broker.memoryMiB':
+  'c7g.2xlarge has too little memory: a node needs 16384 MiB (system 1024, broker 14336, quorum 1024, console 512, less 512 of page cache that the broker can spare): choose another aws.instanceType, such as m7g.2xlarge or m6g.2xlarge, or lower broker.memoryMiB':
     ofType('c7g.2xlarge', '', 'broker: { memoryMiB: 14336 }'),
   ...Object.fromEntries(
     ['t2.2xlarge', 'm4.2xlarge', 'i3.2xlarge'].map((type) => [
-      `${type} is not built on AWS's Nitro system, without which the data volume cannot be told from others: choose another aws.instanceType, as c7i.2xlarge or c6i.2xlarge`,
+      `${type} is not built on AWS's Nitro system, without which the data volume cannot be identified: choose another aws.instanceType, such as c7i.2xlarge or c6i.2xlarge`,
       ofType(type, WITHOUT_RECOVERY),
     ]),
   ),
-  'c7gd.2xlarge has disks of its own, which nothing uses and with which EC2 does not move an instance off failed hardware: choose another aws.instanceType, as c7g.2xlarge or c6g.2xlarge, or alarms: { recover: false }':
+  'c7gd.2xlarge has disks of its own, which nothing uses and with which EC2 does not move an instance off failed hardware: choose another aws.instanceType, such as c7g.2xlarge or c6g.2xlarge, or alarms: { recover: false }':
     ofType('c7gd.2xlarge'),
-  'eu-central-1 has no mac2.metal: choose another aws.instanceType, as c7i.2xlarge or c6i.2xlarge':
+  'eu-central-1 has no mac2.metal: choose another aws.instanceType, such as c7i.2xlarge or c6i.2xlarge':
     ofType('mac2.metal'),
-  'c8i.2xlarge is offered in too few availability zones of eu-central-1 (3 are wanted): choose another aws.instanceType, as c7i.2xlarge or c6i.2xlarge, or another aws.region':
+  'c8i.2xlarge is offered in too few availability zones of eu-central-1 (3 are needed): choose another aws.instanceType, such as c7i.2xlarge or c6i.2xlarge, or another aws.region':
     ofType('c8i.2xlarge'),
-  'ami-0a22040000000003 is made for another processor architecture than c7i.2xlarge has: choose another aws.imageId or aws.instanceType':
+  'ami-0a22040000000003 is made for a different CPU architecture from that of c7i.2xlarge: choose another aws.imageId or aws.instanceType':
     ofType('c7i.2xlarge', ', imageId: ami-0a22040000000003'),
 }
 
@@ -117,7 +117,7 @@ await describeWith(standInTools, 'a plan', (tools) => {
           ...Object.keys(REFUSED),
           ...[1, 2, 3].map(
             (node) =>
-              `eu-central-1a, where demo-${node} has its place, has no c8i.2xlarge: choose another aws.instanceType`,
+              `eu-central-1a, where demo-${node} is placed, does not offer c8i.2xlarge: choose another aws.instanceType`,
           ),
           expect.stringMatching(/^the loss of one availability zone would stop the quorum: demo-1 in/),
         ]),

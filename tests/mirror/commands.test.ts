@@ -33,7 +33,7 @@ test('check says what the copy needs and what stays behind, and changes nothing'
   expect(report.staysBehind.join()).toMatch(/these topics: other\..*min.insync.replicas of orders/)
   expect(report.remarks).toEqual(['The source shows no topic for the regular expression ordres.'])
   expect((await two.target.client.metadata(null)).topics).toEqual([])
-  await expect(two.run('pause', { topics: ['*'] })).rejects.toThrow('* is no regular expression')
+  await expect(two.run('pause', { topics: ['*'] })).rejects.toThrow('* is not a valid regular expression')
   await expect(two.run('cut-over', { topics: ['order'] })).rejects.toThrow(
     'Its topics are: _schemas, orders.',
   )
@@ -89,7 +89,7 @@ test('cut-over names writers, readers and open transactions; afterwards the firs
   const refused = await two.run('cut-over')
   expect(refused.isDone).toBe(false)
   expect(refused.problems.map(({ what }) => what)).toEqual([
-    expect.stringMatching(/^busy has just got \d+ records? at the source, from producer \d+/),
+    expect.stringMatching(/^busy has just received \d+ records? at the source, from producer \d+/),
     'orders-0 has an open transaction at the source, from producer 2 (transactional id till-7).',
     'The group packing reads at the source, with brokerkit on 127.0.0.1.',
   ])

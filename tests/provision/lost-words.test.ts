@@ -57,7 +57,7 @@ test.each(VERBS.map(({ name }) => name).filter((name) => name !== 'set'))(
   '%s refuses a word that it does not know',
   async (name) => {
     const { exitCode, stderr } = await provision(name, ...(NEEDED[name] ?? []), 'staging')
-    expect(stderr).toContain(`${name} does not know the word 'staging'. Nothing was done.`)
+    expect(stderr).toContain(`${name} does not accept the argument 'staging'. Nothing was done.`)
     expect(exitCode).toBe(EXIT_CODES.usage)
   },
 )

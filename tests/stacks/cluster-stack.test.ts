@@ -75,7 +75,7 @@ test.each(["'24.04'", '24.04'])('ubuntu: %s changes the image of new machines on
 })
 
 test.each([
-  ['ubuntu: 20.04', 'aws.ubuntu: 20.04 is none of 22.04, 24.04'],
+  ['ubuntu: 20.04', 'aws.ubuntu: 20.04 is not one of 22.04, 24.04'],
   ['ubuntu: 24.04, imageId: ami-0123456789abcdef0', 'leave one of them out'],
 ])('%s is refused', async (aws, message) => {
   await expect(synthesize(clusterFile(aws))).rejects.toThrow(message)

@@ -31,6 +31,6 @@ test.each(['orders', 'alias/', 'arn:aws:kms:eu-west-1:111122223333:key/orders'])
   'the key %s is refused',
   async (key) => {
     const topics = `topics: { orders: { settings: { encryption.key: 'aws-kms:${key}' } } }`
-    await expect(stackWith('', topics)).rejects.toThrow(`${key} is no key of AWS KMS`)
+    await expect(stackWith('', topics)).rejects.toThrow(`${key} is not a valid AWS KMS key`)
   },
 )

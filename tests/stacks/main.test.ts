@@ -96,7 +96,7 @@ test(
     await writeFile(path.join(folder, '.brokerkit/shop/terraform.tfstate'), '{}')
     const moved = await run(ONE.replace('] }', '], state: { bucket: ours } }'))
     expect(moved).toMatchObject({ exitCode: 1, stacks: [] })
-    expect(moved.stderr).toContain('a plan would make every machine a second time. Move it first')
+    expect(moved.stderr).toContain('a plan would create every machine a second time. Move it first')
   },
   TIMEOUT_MS,
 )

@@ -74,7 +74,7 @@ test('refuses a cluster file without an aws section', async () => {
 test.each([
   ['missing', undefined, /cannot be read \(ENOENT.*id\.pub'\); make a pair with ssh-keygen/],
   ['private', '-----BEGIN OPENSSH PRIVATE KEY-----\n', /id\.pub is a private key; name its \.pub file/],
-  ['of a kind that EC2 does not take', 'ecdsa-sha2-nistp256 AAAA\n', /is not a public key that EC2 takes/],
+  ['of a kind that EC2 does not take', 'ecdsa-sha2-nistp256 AAAA\n', /is not a public key that EC2 accepts/],
 ])('refuses a public key that is %s', async (_, key, message) => {
   if (key !== undefined) await writeFile(path.join(folder, 'id.pub'), key)
   await expect(settingsOf(AWS)).rejects.toThrow(message)

@@ -17,16 +17,16 @@ export const ENTITY_TYPES = [
 export const OPTIONS = {
   ...CONNECTION_OPTIONS,
   ...CONTROLLER_OPTION,
-  describe: { help: 'List the settings that were made for an entity, or for all entities of a type.' },
+  describe: { help: 'List the settings that were set for an entity, or for all entities of a type.' },
   all: { help: 'With --describe: also the defaults and the settings from server.properties.' },
   alter: { help: 'Change the settings of an entity.' },
   'add-config': {
     value: 'KEY=VALUE,…',
-    help: "The settings to make. A value with commas needs brackets: 'cleanup.policy=[compact,delete]'. Users and clients have producer_byte_rate, consumer_byte_rate, request_percentage and controller_mutation_rate. Users also have SCRAM-SHA-256 and SCRAM-SHA-512. Addresses have connection_creation_rate.",
+    help: "The settings to add. A value with commas needs brackets: 'cleanup.policy=[compact,delete]'. Users and clients have producer_byte_rate, consumer_byte_rate, request_percentage and controller_mutation_rate. Users also have SCRAM-SHA-256 and SCRAM-SHA-512. Addresses have connection_creation_rate.",
   },
   'add-config-file': {
     value: 'FILE',
-    help: "The settings to make, in Java's format. This keeps a password out of the command line: SCRAM-SHA-512=password=…",
+    help: "The settings to add, in Java's format. This keeps a password out of the command line: SCRAM-SHA-512=password=…",
   },
   'delete-config': { value: 'KEY,…', help: 'The settings that return to their defaults.' },
   'entity-type': {

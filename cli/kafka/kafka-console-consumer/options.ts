@@ -38,8 +38,8 @@ export const OPTIONS = {
     help: 'Where --partition starts. Default: latest.',
   },
   group: { value: 'GROUP', help: 'Share the partitions with this group, and commit what is printed.' },
-  'max-messages': { value: 'COUNT', help: 'End after so many records.' },
-  'timeout-ms': { value: 'MS', help: 'End when no record has come for this long.' },
+  'max-messages': { value: 'COUNT', help: 'End after this many records.' },
+  'timeout-ms': { value: 'MS', help: 'End when no record has arrived for this long.' },
   'isolation-level': {
     value: 'LEVEL',
     choices: ['read_uncommitted', 'read_committed'],

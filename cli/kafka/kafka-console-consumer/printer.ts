@@ -121,7 +121,7 @@ export class Printer {
         ),
       })
       if (records.length === 0 && performance.now() >= deadlineMs)
-        throw new KafkaError('REQUEST_TIMED_OUT', `No record has come for ${timeoutMs} ms.`)
+        throw new KafkaError('REQUEST_TIMED_OUT', `No record has arrived for ${timeoutMs} ms.`)
       if (records.length === 0) continue
       await this.#print(range?.within(records) ?? records)
       deadlineMs = performance.now() + timeoutMs

@@ -26,7 +26,7 @@ export const OPTIONS = {
   'delete-offsets': { help: "Delete one group's offsets for topics that it no longer reads." },
   'validate-regex': {
     value: 'REGEX',
-    help: 'Say whether consumers can subscribe with this expression (RE2).',
+    help: 'Check whether consumers can subscribe with this expression (RE2).',
   },
 
   group: { value: 'GROUP', help: 'The group. Repeat the option for several groups.' },

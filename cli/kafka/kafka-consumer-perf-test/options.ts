@@ -9,19 +9,19 @@ export const OPTIONS = {
   ...CONNECTION_OPTIONS,
   'bootstrap-server': { ...CONNECTION_OPTIONS['bootstrap-server'], formerNames: ['broker-list'] },
   ...TOPIC_OPTIONS,
-  'num-records': { value: 'COUNT', help: 'End after so many records.' },
+  'num-records': { value: 'COUNT', help: 'End after this many records.' },
   group: { value: 'GROUP', help: 'The group to join. Default: a new one.' },
   'from-latest': {
     help: 'Read only new records, unless the group has an offset. Default: from the oldest record.',
   },
   'fetch-size': {
     value: 'BYTES',
-    help: 'The most that one fetch brings of one partition. Default: 1048576.',
+    help: 'The maximum bytes per partition in one fetch. Default: 1048576.',
   },
   timeout: {
     value: 'MS',
     optionalValue: true,
-    help: 'End when no record has come for this long. Default: 10000.',
+    help: 'End when no record has arrived for this long. Default: 10000.',
   },
   'command-property': {
     value: 'KEY=VALUE',
@@ -38,7 +38,7 @@ export const OPTIONS = {
   ...OUTPUT_OPTION,
   'socket-buffer-size': {
     value: 'BYTES',
-    help: 'It has no effect. The system fits the buffer to the connection.',
+    help: 'It has no effect. The system sizes the buffer for the connection.',
   },
   messages: { value: 'COUNT', help: 'The deprecated name of --num-records.' },
   ...CONSUMER_CONFIG_OPTION,

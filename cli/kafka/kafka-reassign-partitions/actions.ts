@@ -35,7 +35,7 @@ export async function generate(session: Session): Promise<void> {
     .filter(({ nodeId }) => ids.includes(nodeId))
     .map((broker) => (given.has('disable-rack-aware') ? { ...broker, rack: null } : broker))
   for (const id of ids.filter((one) => !brokers.some(({ nodeId }) => nodeId === one)))
-    warn(`Broker ${id} does not run, so the proposal does not use it.`)
+    warn(`Broker ${id} is not running, so the proposal does not use it.`)
   if (new Set(brokers.map(({ rack }) => rack === null)).size > 1)
     throw new ToolError(
       'Not all brokers have rack information. Add --disable-rack-aware in command line to make replica assignment without rack information.',

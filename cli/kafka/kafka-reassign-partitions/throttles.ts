@@ -80,7 +80,7 @@ export async function clearThrottles({ cluster, say, warn }: Session, { partitio
   say(`Clearing broker-level throttles on broker${plural(ids.length)} ${ids.join()}`)
   await change(cluster, onBrokers(cluster, ids, [...RATES, DIR_RATE].map(remove)))
   for (const id of ids.filter((one) => !running.includes(one)))
-    warn(`Broker ${id} does not run, so it keeps its throttles. Run --verify when it is back.`)
+    warn(`Broker ${id} is not running, so it keeps its throttles. Run --verify when it is back.`)
 
   const topics = inHashOrder([...new Set(partitions.map(({ topic }) => topic))], stringHash)
   say(`Clearing topic-level throttles on topic${plural(topics.length)} ${topics.join()}`)

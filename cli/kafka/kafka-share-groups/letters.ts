@@ -117,7 +117,7 @@ export class LetterReader {
       if (records.length === 0 && performance.now() >= endMs - 1)
         throw new KafkaError(
           'REQUEST_TIMED_OUT',
-          `${partitionName(range)} has given no record for ${timeoutMs} ms.`,
+          `${partitionName(range)} has returned no record for ${timeoutMs} ms.`,
         )
       position = await consumer.position(range)
       yield records.filter(({ offset }) => offset < range.end)

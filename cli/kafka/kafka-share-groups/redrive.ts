@@ -37,7 +37,7 @@ export async function redrive(session: ShareSession): Promise<void> {
     for (const range of ranges) await run.through(range)
   } catch (error) {
     session.complain(
-      `${messageOf(error)}\nThe next run begins with the first letter that was not sent, and may repeat records behind it.`,
+      `${messageOf(error)}\nThe next run begins with the first letter that was not sent, and may repeat records after it.`,
     )
   }
 
@@ -108,7 +108,7 @@ class Redrive {
         if (this.#stop.aborted) throw new ToolError(`Stopped at ${placeOf(letters[0]!.place)}.`)
         if (this.#producer !== undefined && (await this.#bookmarkOf(range)) !== bookmark)
           throw new ToolError(
-            `Another run is sending the letters of ${partitionName(range)}. Wait for its end.`,
+            `Another run is sending the letters of ${partitionName(range)}. Wait until it ends.`,
           )
         // A letter that has stopped the last run goes alone. So each further try does not repeat the records behind it.
         const part = letters.splice(0, isFirst ? 1 : letters.length)

@@ -34,7 +34,7 @@ export const aivenHttpSink = defineSink({
       default: 30,
       min: 1,
       max: 2_000_000,
-      doc: 'The most seconds from connecting to the end of the answer.',
+      doc: 'The maximum number of seconds from connecting to the end of the answer.',
     }),
     'http.ssl.truststore.location': setting.path({
       optional: true,
@@ -50,12 +50,16 @@ export const aivenHttpSink = defineSink({
     }),
     'http.ssl.keystore.password': setting.secret({ optional: true, doc: 'The password of the keystore.' }),
     'batching.enabled': setting.boolean({ default: false, doc: 'Sends several records in one request.' }),
-    'batch.max.size': setting.integer({ default: 500, min: 1, doc: 'The most records in a batch.' }),
+    'batch.max.size': setting.integer({
+      default: 500,
+      min: 1,
+      doc: 'The maximum number of records in a batch.',
+    }),
     'batch.prefix': setting.text({ optional: true, doc: 'Begins each batch.' }),
     'batch.suffix': setting.text({ optional: true, doc: 'Ends each batch in place of a line feed.' }),
     'batch.separator': setting.text({
       optional: true,
-      doc: 'Stands between records in place of a line feed.',
+      doc: 'Separates records in place of a line feed.',
     }),
     ...commonSettings,
     'max.retries': { ...commonSettings['max.retries'], default: '1' },

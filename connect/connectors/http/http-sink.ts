@@ -20,14 +20,18 @@ const settings = {
   }),
   headers: setting.secret({ optional: true, doc: 'Headers such as Accept:text/plain|X-Topic:${topic}.' }),
   'sensitive.headers': setting.secret({ optional: true, doc: 'More headers, in the same form.' }),
-  'header.separator': setting.text({ default: '|', doc: 'Stands between headers.' }),
+  'header.separator': setting.text({ default: '|', doc: 'Separates headers.' }),
   'http.request.timeout.ms': setting.integer({
     default: 30_000,
     min: 1,
     max: MAX_WAIT_MS,
     doc: 'The longest time from connecting to the end of the answer.',
   }),
-  'batch.max.size': setting.integer({ default: 1, min: 1, doc: 'The most records in one request.' }),
+  'batch.max.size': setting.integer({
+    default: 1,
+    min: 1,
+    doc: 'The maximum number of records in one request.',
+  }),
   'batch.key.pattern': setting.text({
     default: '',
     doc: 'Records share a request only if this text, such as ${key}, is the same for them.',
@@ -44,7 +48,7 @@ const settings = {
     default: '',
     doc: 'Ends each body, in place of the bracket of a JSON array.',
   }),
-  'batch.separator': setting.text({ default: ',', doc: 'Stands between the records of a body.' }),
+  'batch.separator': setting.text({ default: ',', doc: 'Separates the records of a body.' }),
   'regex.patterns': setting.text({
     optional: true,
     doc: 'Regular expressions whose matches are replaced in each value.',
@@ -55,7 +59,7 @@ const settings = {
   }),
   'regex.separator': setting.text({
     default: '~',
-    doc: 'Stands between patterns, and between replacements.',
+    doc: 'Separates the patterns, and the replacements.',
   }),
   'behavior.on.null.values': setting.choice(['ignore', 'log', 'delete', 'fail'], {
     default: 'ignore',
@@ -76,7 +80,7 @@ const settings = {
   'oauth2.client.auth.mode': tokenSettings.mode,
   'oauth2.token.property': tokenSettings.property,
   'oauth2.client.headers': setting.secret({ optional: true, doc: 'Headers of the request for a token.' }),
-  'oauth2.client.header.separator': setting.text({ default: '|', doc: 'Stands between those headers.' }),
+  'oauth2.client.header.separator': setting.text({ default: '|', doc: 'Separates those headers.' }),
   'https.ssl.truststore.location': setting.path({
     optional: true,
     doc: 'The CAs to trust, as PEM, PKCS12 or JKS.',

@@ -142,7 +142,7 @@ function adviceFor(status: number): string {
   if (status < 400) return 'The connector follows no redirect. Give it the final address.'
   if ([401, 403, 407].includes(status)) return "Check the connector's credentials and permissions."
   if (status === 429) return 'Send larger batches, or lower tasks.max and concurrency.limit.'
-  if (status === 408 || status >= 500) return "Look into the server's log."
+  if (status === 408 || status >= 500) return "Check the server's log."
   return `Check the address, the method and the headers. If ${status} means a bad record, add it to reject.on.status.codes.`
 }
 

@@ -70,7 +70,7 @@ async function newToken(
   const { [property]: token, expires_in: seconds } = fieldsOf(text)
   if (typeof token !== 'string' || !isHeaderValue(token))
     throw new Error(
-      `The login failed: ${summary} Its answer is no JSON with the field ${property}. Check the address for tokens.`,
+      `The login failed: ${summary} Its answer is not JSON with the field ${property}. Check the address for tokens.`,
     )
   return {
     authorization: `Bearer ${token}`,

@@ -27,7 +27,7 @@ function plainKey({ key = null }: SinkRecord): Value {
   const [only = null, ...more] = Object.values(key)
   if (more.length === 0 && !isFields(only)) return only
   const places = Object.keys(key).map((name) => `\${${name}}`)
-  throw new Error(`The key is no single value. Name its fields in place of \${key}: ${places.join('/')}.`)
+  throw new Error(`The key is not a single value. Name its fields in place of \${key}: ${places.join('/')}.`)
 }
 
 function fieldFor({ key = null, value }: SinkRecord, name: string): Value {
@@ -69,7 +69,7 @@ export function checkUrl(template: string): void {
   )
     return
   throw new Error(
-    'It must be an address such as https://example.com/orders. Values of a record may stand only in its path and query.',
+    'It must be an address such as https://example.com/orders. Values of a record may appear only in its path and query.',
   )
 }
 

@@ -86,7 +86,7 @@ async function* snapshotAndChanges(
       for (const [table] of states.all()) states.beginReading(table)
       context.reportLoss(
         'past',
-        `The stored offset says nothing of the tables, so the task reads all of them again. Usually nothing is wrong. Only if a table was truncated or swapped earlier, ${drift.rebuildAdvice(['SCHEMA.TABLE'])}`,
+        `The stored offset has no information about the tables, so the task reads all of them again. Usually nothing is wrong. Only if a table was truncated or swapped earlier, ${drift.rebuildAdvice(['SCHEMA.TABLE'])}`,
       )
     }
     if (!isInSnapshot(stored) && settings['publication.autocreate.mode'] === 'filtered')

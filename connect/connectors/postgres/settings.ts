@@ -59,7 +59,7 @@ export const SETTINGS = {
   }),
 
   'slot.name': setting.custom(
-    matching(/^[a-z\d_]{1,63}$/, 'It must have up to 63 small letters, digits and underscores.'),
+    matching(/^[a-z\d_]{1,63}$/, 'It must have up to 63 lower-case letters, digits and underscores.'),
     { default: 'debezium', doc: 'The replication slot, of which each connector needs its own.' },
   ),
   'slot.failover': setting.boolean({
@@ -123,7 +123,7 @@ export const SETTINGS = {
   }),
   'incremental.snapshot.chunk.size': setting.integer({
     default: 1024,
-    doc: 'The most rows that an incremental snapshot reads at a time.',
+    doc: 'The maximum number of rows that an incremental snapshot reads at a time.',
   }),
   'table.poll.interval.ms': setting.integer({
     default: 10_000,
@@ -140,7 +140,7 @@ export const SETTINGS = {
 
   'message.key.columns': setting.custom(keyColumnsOf, {
     default: '',
-    doc: 'Other keys than the primary keys, as in public.orders:shop,number;public.users:email.',
+    doc: 'Keys to use instead of the primary keys, as in public.orders:shop,number;public.users:email.',
   }),
   'tombstones.on.delete': setting.boolean({ default: true, doc: 'Whether a tombstone follows each delete.' }),
   'decimal.handling.mode': setting.choice(['precise', 'double', 'string'], {
@@ -173,17 +173,17 @@ export const SETTINGS = {
   'datatype.propagate.source.type': names('the types that schemas name, as schema.table.type'),
   'schema.name.adjustment.mode': setting.choice(ADJUSTMENTS, {
     default: 'none',
-    doc: 'How the names of schemas are made fit for Avro.',
+    doc: 'How the names of schemas are adjusted for Avro.',
   }),
   'field.name.adjustment.mode': setting.choice(ADJUSTMENTS, {
     default: 'none',
-    doc: 'How the names of fields are made fit for Avro.',
+    doc: 'How the names of fields are adjusted for Avro.',
   }),
   'extended.headers.enabled': setting.boolean({
     default: true,
     doc: 'Whether events have the __debezium.context headers.',
   }),
-  'topic.delimiter': setting.text({ default: '.', doc: 'What stands between the parts of a topic.' }),
+  'topic.delimiter': setting.text({ default: '.', doc: 'Separates the parts of a topic name.' }),
 
   'provide.transaction.metadata': setting.boolean({
     default: false,

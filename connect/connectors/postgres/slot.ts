@@ -179,7 +179,7 @@ export class Slot {
       return `The server's WAL ends at ${xlogpos}, before ${stored}. It is another server, or it was restored.`
     const confirmed = lsnOf(state.confirmed_flush_lsn)
     if (!(await this.#hasSamePast(offset, confirmed)))
-      return `The server has other transactions before ${stored} than the task has read. It was restored, or it is a standby that was behind.`
+      return `The transactions on the server before ${stored} differ from those that the task has read. It was restored, or it is a standby that was behind.`
     if (confirmed <= lsn) return undefined
     const ahead = `${slot} is at ${state.confirmed_flush_lsn}, ahead of ${stored}. Any changes between them are gone.`
     if (this.#context.settings['offset.mismatch.strategy'] === 'trust_offset')

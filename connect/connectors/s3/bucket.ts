@@ -17,7 +17,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   404: 'Create the bucket, or correct s3.bucket.name.',
   409: RACE,
   412: RACE,
-  501: 'If the store does not know If-None-Match, set enable.conditional.writes=false.',
+  501: 'If the store does not support If-None-Match, set enable.conditional.writes=false.',
   NoSuchUpload: 'The store has dropped the upload. The task repeats it when it starts again.',
   CredentialsProviderError: 'Set aws.access.key.id and aws.secret.access.key, or give the worker a role.',
 }

@@ -162,6 +162,6 @@ function fieldTime(record: SinkRecord, name: string): number {
   const ms = Date.parse(`${day}T${time}${zone}`)
   if (!Number.isNaN(ms)) return ms
   throw new Error(
-    `The field ${name} is no time. timestamp.field needs milliseconds since 1970, or a text such as 2026-01-31T12:00:00Z.`,
+    `The field ${name} is not a valid time. timestamp.field needs milliseconds since 1970, or a string such as 2026-01-31T12:00:00Z.`,
   )
 }

@@ -83,7 +83,7 @@ export class PartitionFiles {
     const isGzip = settings['s3.compression.type'] === 'gzip'
     const compared = this.#compared.get(entry.folder)
     if (compared && (await this.#isIn(compared.object, entry))) return undefined
-    const taken = `The object ${objectName(settings, entry, 0)} exists, and has other records.`
+    const taken = `The object ${objectName(settings, entry, 0)} exists, and has different records.`
     for (let variant = 0; variant < MAX_VARIANTS; variant += 1) {
       const name = objectName(settings, entry, variant)
       const content = await this.#bucket.read(name)

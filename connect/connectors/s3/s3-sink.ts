@@ -92,12 +92,12 @@ const settings = {
     doc: 'Whether a tombstone is a bad record, or is skipped.',
   }),
   'topics.dir': setting.text({ default: 'topics', doc: 'The folder that has a folder for each topic.' }),
-  'directory.delim': setting.text({ default: '/', doc: 'Stands between folders.' }),
-  'file.delim': setting.text({ default: '+', doc: 'Stands between topic, partition and offset in a name.' }),
+  'directory.delim': setting.text({ default: '/', doc: 'Separates folders.' }),
+  'file.delim': setting.text({ default: '+', doc: 'Separates topic, partition and offset in a name.' }),
   'filename.offset.zero.pad.width': setting.integer({
     default: 10,
     max: 100,
-    doc: 'The least number of digits of the offset in a name.',
+    doc: 'The minimum number of digits of the offset in a name.',
   }),
   'partitioner.class': setting.custom(
     classOf([
@@ -142,7 +142,7 @@ const settings = {
   }),
   'rotate.file.on.partition.change': setting.boolean({
     default: true,
-    doc: 'With rotate.interval.ms and a time-based partitioner, closes a file when a record belongs into another folder.',
+    doc: 'With rotate.interval.ms and a time-based partitioner, closes a file when a record belongs in another folder.',
   }),
   'rotate.schedule.interval.ms': setting.integer({
     default: -1,

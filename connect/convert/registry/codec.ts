@@ -28,7 +28,7 @@ const MAX_CACHED = 1000
 const FETCHES_AT_ONCE = 8
 const PAUSE_MS = 1000
 const IF_INCOMPATIBLE =
-  ' If the consumers can take this change, send {"compatibility":"NONE"} to the registry with PUT /config/SUBJECT.'
+  ' If the consumers can handle this change, send {"compatibility":"NONE"} to the registry with PUT /config/SUBJECT.'
 const SCHEMALESS = {}
 
 type Write = (value: Value) => Buffer

@@ -91,7 +91,7 @@ const PROTOBUF = {
   }),
   'flatten.unions': setting.boolean({
     default: false,
-    doc: 'The fields of a `oneof` stand beside the other fields.',
+    doc: 'The fields of a `oneof` are placed beside the other fields.',
   }),
   'int.for.enums': setting.boolean({
     default: false,
@@ -107,7 +107,7 @@ const JSON_SCHEMA = {
   }),
   'object.additional.properties': setting.boolean({
     default: true,
-    doc: 'With `false`, objects are closed. Other registries than ours need that for a new field.',
+    doc: 'With `false`, objects are closed. Other registries need that for a new field.',
   }),
   'json.fail.invalid.schema': setting.boolean({
     default: false,

@@ -140,5 +140,5 @@ export function otherType(path: string, schema: Schema, type: string): Error {
 export function checkUnit(path: string, schema: Schema, registered: Meaning | undefined): void {
   const own = meaningOf(schema.name)
   if (own?.time !== undefined && registered?.time !== undefined && own.text !== registered.text)
-    throw otherType(path, schema, `${registered.text}, which is another unit`)
+    throw otherType(path, schema, `${registered.text}, which is a different unit`)
 }

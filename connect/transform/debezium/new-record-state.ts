@@ -30,10 +30,13 @@ const SETTINGS = {
   'route.by.field': setting.text({ optional: true, doc: 'The column that names the topic.' }),
   'add.fields': setting.custom(referencesOf, {
     default: '',
-    doc: 'Facts of the event to add to the row, such as op,source.ts_ms,table:name.',
+    doc: 'Metadata of the event to add to the row, such as op,source.ts_ms,table:name.',
   }),
   'add.fields.prefix': setting.text({ default: '__', doc: 'What precedes the names of added fields.' }),
-  'add.headers': setting.custom(referencesOf, { default: '', doc: 'Facts of the event to add as headers.' }),
+  'add.headers': setting.custom(referencesOf, {
+    default: '',
+    doc: 'Metadata of the event to add as headers.',
+  }),
   'add.headers.prefix': setting.text({ default: '__', doc: 'What precedes the names of added headers.' }),
   ...USES_DEFAULTS,
 }

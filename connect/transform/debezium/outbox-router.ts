@@ -26,7 +26,7 @@ const SETTINGS = {
   'table.field.event.payload': setting.text({ default: 'payload', doc: 'The column for the value.' }),
   'table.field.event.timestamp': setting.text({
     optional: true,
-    doc: "The column for the timestamp; unset, the event's ts_ms counts.",
+    doc: "The column for the timestamp; unset, the event's ts_ms is used.",
   }),
   'table.fields.additional.placement': setting.custom(placementsOf, {
     default: '',

@@ -25,7 +25,7 @@ const SETTINGS = {
   }),
   'key.field.regex': setting.custom(patternOf, {
     optional: true,
-    doc: "The regular expression that takes the old topic apart for the key's new field.",
+    doc: "The regular expression that parses the old topic for the key's new field.",
   }),
   'key.field.replacement': setting.text({
     default: '',

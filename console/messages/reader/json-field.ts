@@ -22,7 +22,7 @@ export function fieldTest({
   if (typeof wanted === 'object' && wanted !== null)
     throw new Refusal(
       'invalid',
-      'A field is compared with a text, a number, true, false or null. Name a field inside of the object or list.',
+      'A field is compared with a string, a number, true, false or null. Name a field inside of the object or list.',
     )
   const text = typeof wanted === 'string' ? wanted : value
   const parts =
@@ -60,7 +60,7 @@ function stepsOf(path: string): string[] {
   if (steps.every((step) => /^[^[\]"=]+$/.test(step) && step !== '*')) return steps
   throw new Refusal(
     'invalid',
-    'The path of the field is invalid. Write it like order.status or items[0].sku, and the value apart from it.',
+    'The path of the field is invalid. Write it like order.status or items[0].sku, and enter the value separately.',
   )
 }
 

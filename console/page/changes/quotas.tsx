@@ -167,7 +167,7 @@ export function QuotaDialog({ row, reload, onClose }: Closing & Editing & { row?
         )
       })}
       <p class="hint">
-        Each broker counts by itself, also the brokers of one node. Without any limit, the quota is removed.
+        Each broker counts separately, even the brokers of one node. Without any limit, the quota is removed.
       </p>
     </Dialog>
   )

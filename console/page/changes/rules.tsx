@@ -57,7 +57,7 @@ export function Rules(props: Editing) {
         title="The brokers have no authorizer"
         action={session.value?.place === 'hosts' && <Command text="npm run provision -- secure" />}
       >
-        Each client may do everything, and the cluster takes no ACLs.
+        Each client may do everything, and the cluster accepts no ACLs.
       </Empty>
     )
   const remove = (rule: Rule) =>

@@ -97,7 +97,7 @@ function View() {
   if (section) return section.detail && name !== undefined ? section.detail(name) : <section.View />
   return (
     <Page title="Not found">
-      <Empty title="The console has no view at this address" action={<a href="#/">Go to the overview</a>} />
+      <Empty title="The web UI has no page at this address" action={<a href="#/">Go to the overview</a>} />
     </Page>
   )
 }

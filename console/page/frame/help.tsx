@@ -44,7 +44,7 @@ function Help() {
     <Dialog title="Keys and preferences" onClose={close}>
       <Facts facts={keys.map(([names, meaning]) => [caps(names), meaning])} />
       <Checkbox
-        label="Use the single keys"
+        label="Use single-key shortcuts"
         value={shortcuts.value === 'on'}
         onChange={(isOn) => (shortcuts.value = isOn ? 'on' : 'off')}
       />
@@ -53,7 +53,7 @@ function Help() {
           label="Theme"
           value={theme.value}
           options={[
-            ['system', 'As the system'],
+            ['system', 'System default'],
             ['light', 'Light'],
             ['dark', 'Dark'],
           ]}

@@ -129,7 +129,7 @@ export function Chart({ title, lines: all }: { title: string; lines: readonly Li
       {(isBlank || (error && !data)) && (
         <p class="plot-note">
           {error?.message ??
-            (isHidden ? 'This needs Describe on the cluster' : 'No samples in this time yet')}
+            (isHidden ? 'This needs Describe on the cluster' : 'No samples in this period yet')}
         </p>
       )}
       {lines.length > 1 && !isBlank && (

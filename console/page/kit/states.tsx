@@ -117,7 +117,7 @@ export function Needs(props: { right: Right; kafka?: boolean; children: Componen
   if (!may(props.right)) {
     return (
       <Empty icon="lock" title="You may not see this">
-        You lack the permission “{props.right}” on this console.
+        You lack the permission “{props.right}” in this web UI.
       </Empty>
     )
   }

@@ -36,7 +36,7 @@ export function ExportDialog({ query, onClose }: { query: Query; onClose: () => 
       <p class="hint">
         {session.value?.hasSchemas &&
           'A key or value with a schema becomes JSON, and its encoding names the schema. '}
-        Bytes that are no text become base64.{' '}
+        Bytes that are not text become base64.{' '}
         {format === 'csv' &&
           'A cell that begins with =, +, - or @ gets an apostrophe, so that no spreadsheet runs it. '}
         A line with “error” names missing offsets: damaged ones, deleted ones, and those behind an open

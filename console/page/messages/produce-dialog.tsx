@@ -156,7 +156,7 @@ export function ProduceDialog({ topic, onWritten }: { topic: string; onWritten: 
         <TextField
           label="Message"
           mono
-          placeholder="The first one of the schema"
+          placeholder="The first one in the schema"
           value={value.message ?? ''}
           onChange={(message) => setValue({ ...value, message })}
         />

@@ -147,7 +147,7 @@ function Body({ address, listed }: Pick<PanelProps, 'address' | 'listed'>) {
           class="button small"
           href={href(path, { view: 'oldest', partitions: hit.partition, offset: hit.offset })}
         >
-          Read on from here
+          Read from here
         </a>
         <Button
           small
@@ -180,7 +180,7 @@ function Body({ address, listed }: Pick<PanelProps, 'address' | 'listed'>) {
         <span class="muted">
           {headerCount === 0 ? 'There are none.' : count(headerCount)}
           {headers.length > LISTED_HEADERS &&
-            `, of which an export has all and this list the first ${LISTED_HEADERS}`}
+            `, of which an export has all. This list shows the first ${LISTED_HEADERS}`}
         </span>
       </section>
       {headerCount > 0 && (

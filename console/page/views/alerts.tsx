@@ -297,7 +297,7 @@ function Channels({ state: { channels } }: { state: AlertsState }) {
             <Text
               value={
                 error === null
-                  ? `${channel} has taken the test message.`
+                  ? `${channel} has accepted the test message.`
                   : `The test of ${channel} failed: ${error}`
               }
               max={1000}

@@ -22,7 +22,7 @@ const TONES = { done: 'ok', refused: 'warning', failed: 'critical' } as const
 
 export function AuditView() {
   return (
-    <Page title="Audit log" about="Who changed something, read messages or was refused on this console.">
+    <Page title="Audit log" about="Who changed something, read messages or was refused in this web UI.">
       <Needs right="audit">
         <Log />
       </Needs>

@@ -185,7 +185,7 @@ export function healthColumn<Row>(healthOf: (row: Row) => TopicRow['health']): C
 
 export const REPLICAS_COLUMN: Column<PartitionRow> = {
   title: 'Replicas',
-  hint: 'The leader is filled. A replica that is not in sync is struck through.',
+  hint: 'The leader is highlighted. A replica that is not in sync is struck through.',
   sort: ({ leader }) => leader,
   cell: ({ replicas, leader, inSync, error }) => (
     <span class="placement">

@@ -128,7 +128,7 @@ function Mirror({ source, sourceSeenAtMs, topics, groups, held, problems, remark
           }),
           figures('Behind', ({ lagMs, isFirstCopy }) => (isFirstCopy ? null : lagMs / 1000), seconds, {
             below: true,
-            hint: 'This cluster has all that the source had so long ago',
+            hint: 'This cluster has everything that the source had this long ago',
           }),
         ]}
       />

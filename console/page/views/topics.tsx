@@ -43,7 +43,7 @@ const COLUMNS: readonly Column<TopicRow>[] = [
   figures('Records', ({ records }) => records, count, {
     optional: true,
     width: 136,
-    hint: 'An upper limit: the end offsets less the start offsets. Compaction and transactions leave offsets without a record.',
+    hint: 'An upper limit: the end offsets minus the start offsets. Compaction and transactions leave offsets without a record.',
   }),
   figures('On disk', (topic) => topic.bytes, bytes, {
     below: true,

@@ -56,12 +56,12 @@ export function checkCompanions(file: Checked, report: Report): void {
     companion.check?.(file, report)
     // An older file may have a user with the name of a newer service.
     if ((isDefault ?? companion.wished(file)) && Object.hasOwn(file.users ?? {}, user))
-      report(['users', user], `${title} logs in with this name; take another`)
+      report(['users', user], `${title} logs in with this name; choose another`)
   }
   const taken = new Map([[addedMetricsPort(file), "the brokers' metrics"]])
   for (const { port, use, key } of companionPorts(file)) {
     const holder = taken.get(port) ?? holderOfPort(file, port)
     if (holder === undefined) taken.set(port, use)
-    else if (key !== undefined) report(key, `${port} is for ${holder}; take another port`)
+    else if (key !== undefined) report(key, `${port} is for ${holder}; choose another port`)
   }
 }

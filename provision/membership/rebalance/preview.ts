@@ -58,7 +58,7 @@ export function previewOf(
       'Each node has a replica of every partition, so no bytes can move between the nodes.',
     fixed > 0 && `Left in place, because a replica is not in sync: ${counted(fixed, 'partition')}.`,
     uneven.length > 0 &&
-      `More than ${tolerancePercent} % of difference stays between ${uneven.join(', and between ')}. The partitions that ` +
+      `A difference of more than ${tolerancePercent} % remains between ${uneven.join(', and between ')}. The partitions that ` +
         'could move are too large to help, or the racks or the free space forbid their move.',
   ]
   return {
@@ -140,7 +140,7 @@ export function previewText(preview: Preview): string {
 function workLines(preview: Preview): string[] {
   const { copies, newLeaders, elections, throttleMiB, tolerancePercent, isEvenAfter } = preview
   if (!hasWork(preview)) {
-    const even = `What can move is even within ${tolerancePercent} %, and the preferred leaders are as even as they can be.`
+    const even = `The movable replicas are balanced within ${tolerancePercent} %, and the preferred leaders are as even as they can be.`
     return [
       isEvenAfter
         ? `No move improves the balance. ${even}`

@@ -57,7 +57,11 @@ export async function rebalance(
     if (request.emptied !== undefined) {
       const left = leftOnDisks((await survey(brokers, leavingOf(request))).layout)
       if (left.length > 0)
-        throw listed('new partitions have come to the disk during the run:', left, 'Run this command again.')
+        throw listed(
+          'new partitions were placed on the disk during the run:',
+          left,
+          'Run this command again.',
+        )
     }
   }
   return { preview, done: mover.tally, removedThrottle }
@@ -100,7 +104,7 @@ function refuseForeignMoves(found: Survey): void {
   const moves = foreignMoves(found)
   if (moves.length === 0) return
   throw listed(
-    'replicas are moving that rebalance has not begun to move:',
+    'replica moves are running that rebalance did not start:',
     moves,
     'Nothing was changed. If add-node, remove-node or set-brokers was interrupted, run it again. Otherwise wait until these ' +
       'moves are complete. To watch them: kafka-reassign-partitions --list, and kafka-log-dirs --describe',

@@ -74,7 +74,7 @@ export async function downloadCopy(
       view!.manifest.endOffset >= endOffset
     if (view === undefined || !(hasAll || startOffset === endOffset))
       throw new Error(
-        `records for ${options.name}-${partition} have left the bucket during the restore. Run this again`,
+        `records for ${options.name}-${partition} were removed from the bucket during the restore. Run this again`,
       )
     const { topic, segments, ...rest } = cutAt(withStart(view.manifest, startOffset), endOffset, 0)
     const manifest: Manifest = {

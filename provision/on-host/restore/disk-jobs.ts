@@ -177,7 +177,7 @@ export async function download(
   await makeFolder(folder)
   const lock = lockFile(`${folder}/.lock`)
   if (lock === undefined)
-    throw new Error(`another restore still downloads into ${folder}. Wait until it has ended`)
+    throw new Error(`another restore is still downloading into ${folder}. Wait until it has ended`)
   try {
     const places = await place(context, replicas)
     const copiers = new Map<string, BatchCopier>()

@@ -66,14 +66,14 @@ async function lackOf(store: ObjectStore, log: LogHere): Promise<string | undefi
   const { lastOffset, crc } = last
   const { endOffset = 0, segments = [] } = manifest ?? {}
   if (manifest && isWithoutBackup(manifest.topic))
-    return 'all records, because the bucket knows it with backup.enable=false'
+    return 'all records, because the bucket lists it with backup.enable=false'
   if (lastOffset >= endOffset) return `offsets ${endOffset} to ${lastOffset}`
   const segment = segments.find((each) => each.baseOffset <= lastOffset && lastOffset < each.endOffset)
   if (segment === undefined || segment.lastBatch?.[1] === crc || !isAsWritten(last)) return undefined
   for await (const batches of new ObjectReader(store, log, [segment]).read(segment)) {
     const stored = batches.find((each) => each.baseOffset <= lastOffset && lastOffset <= each.lastOffset)
     if (stored && isAsWritten(stored) && stored.crc !== crc)
-      return `the bucket has another record at offset ${lastOffset}`
+      return `the bucket has a different record at offset ${lastOffset}`
   }
   return undefined
 }

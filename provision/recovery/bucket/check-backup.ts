@@ -55,7 +55,7 @@ export async function checkBackup(site: Site, drill: Drill): Promise<Outcome> {
     const ok = found.losses.length + failures.length === 0
     const checked = readAll
       ? 'All records match their checksums.'
-      : 'All objects have their sizes. To read them, too: --read-all'
+      : 'All objects have the expected sizes. To read them, too: --read-all'
     const text = paragraphs(
       backupText(found, site.clock.now()),
       backup.owner?.isRestoring === true ? 'A restore from this backup has begun, and is not finished.' : '',
@@ -92,7 +92,7 @@ async function compare({ ask }: Site): Promise<{ behind: Behind[]; ahead: string
       .filter(({ partition, endOffset }) => ends[partition]! >= 0 && endOffset > ends[partition]!)
       .map(
         ({ partition }) =>
-          `${name}-${partition} has other records in the bucket than in the cluster. To see why: npm run provision -- status`,
+          `${name}-${partition} has different records in the bucket and in the cluster. To see why: npm run provision -- status`,
       ),
   )
   return { behind: behindOf(topics, stored), ahead }
@@ -123,7 +123,7 @@ async function tryHere(
     nodes.some(({ clusterId }) => clusterId === undefined)
   ) {
     const why =
-      "room and settings were not checked. That needs all of the cluster's machines, with this release"
+      "disk space and settings were not checked. That needs all of the cluster's machines, with this release"
     return { failures, remarks: [why, ...unaskedRemarks(keys)] }
   }
   const placed = placeAll(

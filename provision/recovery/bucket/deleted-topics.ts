@@ -135,7 +135,7 @@ async function pointsOf({ ask }: Site): Promise<Points> {
 
 function pointsText(points: Points): string {
   if (points === null) return ''
-  return `Restore points reach from ${points.from} to ${points.to}.\nFor a topic as it was: npm run provision -- restore --topic NAME --at TIME --as NEW-NAME`
+  return `Restore points range from ${points.from} to ${points.to}.\nFor a topic as it was: npm run provision -- restore --topic NAME --at TIME --as NEW-NAME`
 }
 
 /** For the backup of another cluster. */

@@ -82,9 +82,7 @@ export function momentRemarks({ point, withLater, atMs }: Moment, topics: readon
       ? [`the backup has no complete restore point. ${torn}`]
       : []),
     ...((withLater === true || point === undefined) && topics.some(hasSchemas)
-      ? [
-          'THE LAST RECORDS MAY LACK THEIR SCHEMA, because the schemas may end earlier. Its id is not given again',
-        ]
+      ? ['THE LAST RECORDS MAY LACK THEIR SCHEMA, because the schemas may end earlier. Its id is not reused']
       : []),
     ...(isEarly && withLater !== true
       ? [`THE POINT IS MUCH EARLIER than ${isoOf(atMs!)}. The bucket has no complete one in between`]

@@ -215,7 +215,7 @@ async function withSomeRelease(nodes: readonly Node[], run: Run, { confirm }: Co
   const { id } = hosts[0]!.release
   if ((file.release ?? id) === id) return { hosts, target }
   await confirm(
-    `cluster.yaml names release ${file.release}, which is neither on a host nor on this machine. This checkout makes release ${id}.`,
+    `cluster.yaml names release ${file.release}, which is neither on a host nor on this machine. This checkout builds release ${id}.`,
     `restore with release ${id}, and name it in cluster.yaml`,
     file.name,
   )
@@ -237,7 +237,7 @@ async function newSite(
   const { plan, release } = hosts[0]!
   if (!plan.settings.has(BUCKET_SETTINGS.url))
     throw new ProvisionError(
-      `release ${release.id} knows no bucket. Take the key release out of cluster.yaml`,
+      `release ${release.id} does not support a bucket. Remove the key release from cluster.yaml`,
     )
   await sendRelease(hosts, run, consent)
   const ways = hosts.map((host): Way => ({

@@ -92,7 +92,7 @@ export function lossesOf(topic: PlannedTopic): string[] {
     ...withoutManifest(topic).map((partition) => {
       const bad = stored.badManifests.find((each) => each.partition === partition)
       const reason = bad?.reason ?? `${manifestKey({ topicId, partition })} is missing`
-      return `${name}-${partition}: any offset may be lost, and only what its objects have comes back: ${reason}`
+      return `${name}-${partition}: any offset may be lost, and only the records in its objects are restored: ${reason}`
     }),
     ...stored.partitions.flatMap(({ partition, lost }) =>
       lost.map(

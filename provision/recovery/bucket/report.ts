@@ -81,12 +81,12 @@ export function findingsText(found: Findings): string {
     topics.length === 0 ? '' : topicsTable(topics),
     pointAt ? `All partitions end at the restore point from ${pointAt}.` : '',
     section(
-      `Later records, which are not restored (${pointAt ? 'see --with-later' : 'an election or a restore lies between; they need a later --at'})`,
+      `Later records, which are not restored (${pointAt ? 'see --with-later' : 'an election or a restore happened in between; they need a later --at'})`,
       afterPoint.map(({ topic, offsets }) => `${topic}: ${counted(offsets, 'offset')}`),
     ),
     section('LOST', losses),
     section(KEPT_TITLE, keptSettings),
-    section('Look twice at these changes', risks.map(riskLine)),
+    section('Review these changes carefully', risks.map(riskLine)),
     section('Note', remarks),
   )
 }

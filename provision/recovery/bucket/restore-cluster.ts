@@ -67,7 +67,7 @@ export async function restoreCluster(site: NewSite, consent: ClusterConsent): Pr
   if (owner?.isRestoring === true && !isResumed && !consent.takeOver) {
     throw new ProvisionError(
       `another restore from ${site.url} has begun on other machines, for the cluster ${owner.clusterId}. Nothing was changed. ` +
-        'If it was given up: --take-over',
+        'If it was abandoned: --take-over',
     )
   }
   const plan = planCluster(backup, site.secrets)

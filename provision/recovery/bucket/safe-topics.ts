@@ -88,7 +88,7 @@ export function safeTopic(planned: PlacedTopic, around: RestoreContext): SafeTop
       ),
       ...(isExpired
         ? [
-            `${name} HAS EXPIRED RECORDS. Retention deletes them at once. The bucket keeps them only for its grace`,
+            `${name} HAS EXPIRED RECORDS. Retention deletes them at once. The bucket keeps them only for its grace period`,
           ]
         : []),
     ],

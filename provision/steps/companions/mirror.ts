@@ -84,7 +84,7 @@ export const mirrorInstaller: Installer<WantedMirror> = {
     const why =
       inFile instanceof Error
         ? inFile.message
-        : `${wishes.from} has other ones. To use them: npm run provision -- mirror start`
+        : `${wishes.from} has different ones. To use them: npm run provision -- mirror start`
     return { remarks: [`the mirror keeps its settings for the source. ${why}`] }
   },
 }

@@ -84,7 +84,7 @@ export class AvroSchema implements Schema {
 
 export function rootOf(schema: Schema): Type {
   if (schema instanceof AvroSchema) return schema.root
-  throw new SchemaError(`An Avro schema does not go with a schema of the type ${schema.type}.`)
+  throw new SchemaError(`An Avro schema is not compatible with a schema of the type ${schema.type}.`)
 }
 
 function codecOf(writer: Type, reader: Type, warn: CodecOptions['warn']): Codec {

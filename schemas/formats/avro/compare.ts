@@ -181,7 +181,9 @@ function missingSymbols(reader: EnumType, writer: EnumType): Fault[] {
 function missingDefault(field: Field): Fault | undefined {
   if (field.default !== undefined && isValidDefault(field)) return undefined
   const lack =
-    field.default === undefined ? 'has no default' : `has a default that is no ${describe(field.type)}`
+    field.default === undefined
+      ? 'has no default'
+      : `has a default that is not a valid ${describe(field.type)}`
   return fault(
     'READER_FIELD_MISSING_DEFAULT_VALUE',
     `The writer lacks the field ${field.name}, and the reader's field ${lack}.`,

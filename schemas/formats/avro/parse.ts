@@ -232,7 +232,7 @@ function optionalText(json: JsonObject, key: string): string | undefined {
 function textAt(json: JsonObject, key: string, place: Place): string {
   return (
     optionalText(json, key) ??
-    fail(place, `"${key}" is ${quoted(json.get(key))}. It must be a text in quotes`)
+    fail(place, `"${key}" is ${quoted(json.get(key))}. It must be a string in quotes`)
   )
 }
 

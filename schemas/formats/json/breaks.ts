@@ -33,13 +33,13 @@ export function otherType(written: string, read: string): Words {
   if (read === '')
     return words(
       'TYPE_NARROWED',
-      `The writer may write the type ${written}, and the reader takes no value here.`,
+      `The writer may write the type ${written}, and the reader accepts no value here.`,
       `Allow the type ${written}.`,
       'Do not allow a value here.',
     )
   return words(
     written === 'number' && read.includes('integer') ? 'TYPE_NARROWED' : 'TYPE_CHANGED',
-    `The writer may write the type ${written}, and the reader takes only ${read}.`,
+    `The writer may write the type ${written}, and the reader accepts only ${read}.`,
     `Keep the type ${written} too, or use a new property for the new type.`,
     `Keep the type ${read}, and use a new property for the new type.`,
   )
@@ -50,14 +50,14 @@ export function lostValues(values: string): Words {
     'ENUM_ARRAY_NARROWED',
     `The writer may write ${values}, and the reader refuses that.`,
     `Keep allowing ${values}.`,
-    `Do not allow ${values} before all consumers take it.`,
+    `Do not allow ${values} before all consumers accept it.`,
   )
 }
 
 export function noChoice(keyword: string): Words {
   return words(
     'SUM_TYPE_NARROWED',
-    `No schema in the reader's ${keyword} takes all that the writer may write here.`,
+    `No schema in the reader's ${keyword} accepts everything that the writer may write here.`,
     `Keep each schema of ${keyword}, and only add new ones.`,
     `Do not add a schema to ${keyword} before all consumers have it.`,
   )
@@ -109,7 +109,7 @@ export function notCompared(reason: string): Words {
     'Keep this part as it was. If you know that the change is safe, register it while the compatibility is NONE.'
   return words(
     'CHANGE_NOT_COMPARED',
-    `${reason} So it is unknown whether the reader takes all records of the writer.`,
+    `${reason} So it is unknown whether the reader accepts all records of the writer.`,
     remedy,
     remedy,
   )

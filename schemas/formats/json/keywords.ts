@@ -117,13 +117,13 @@ export function readKeywords(
 
   const isOldTuple = Array.isArray(schema.get('items'))
   if (isOldTuple && (draft === 2020 || schema.has('prefixItems')))
-    wrong(`${place}/items`, schema.get('items')!, 'one schema. The array belongs into prefixItems')
+    wrong(`${place}/items`, schema.get('items')!, 'one schema. The array belongs in prefixItems')
   for (const keyword of SINGLE_NODES)
     set(keyword, read(keyword === 'items' && isOldTuple ? 'additionalItems' : keyword, nodeOf))
   for (const keyword of NODE_LISTS) {
     set(keyword, read(keyword === 'prefixItems' && isOldTuple ? 'items' : keyword, listOf(nodeOf)))
     if (keyword !== 'prefixItems' && node[keyword]?.length === 0)
-      wrong(place + pointerStep(keyword), [], 'an array with a schema or more')
+      wrong(place + pointerStep(keyword), [], 'an array of one or more schemas')
   }
   set('properties', read('properties', mapOf(nodeOf)))
   const patterned = read('patternProperties', mapOf(nodeOf))

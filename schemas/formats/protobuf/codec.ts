@@ -114,7 +114,7 @@ export class ProtobufCodec implements Codec {
       throw new DataError('The schema has no message, so it cannot write a record.')
     if (this.#withoutMaps !== undefined && this.#withoutMaps !== this.message)
       this.#warn?.(
-        `Confluent's JavaScript client takes each ${this.message.typeName} for a ${this.#withoutMaps.typeName}, and its Java client may do so too. ${BEFORE_MAPS}`,
+        `Confluent's JavaScript client mistakes each ${this.message.typeName} for a ${this.#withoutMaps.typeName}, and its Java client may do so too. ${BEFORE_MAPS}`,
       )
     try {
       const body = new Encoder(this.#writer.registry, isJson, this.#warn).write(this.message, value)

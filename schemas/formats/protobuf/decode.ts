@@ -138,7 +138,7 @@ export class Decoder {
       const tag = this.#tag()
       if (tag === (8 | slot.key!.wireType)) key = this.#scalar(slot.key!)
       else if (tag === (16 | slot.wireType)) value = this.#item(slot, value, depth)
-      else throw new Misfit('has an entry that is no key and value of its types.')
+      else throw new Misfit('has an entry that is not a key and a value of its types.')
     }
     this.#end = outerEnd
     value ??= slot.message === undefined ? zeroOf(slot) : this.#empty(layoutOf(slot.message))

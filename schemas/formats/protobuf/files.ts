@@ -46,7 +46,7 @@ export function readFile(text: string, references: References): LinkedFile {
       const fail = (sentences: string): never => source.fail(source.importPlaces[index], sentences)
       if (imports.indexOf(name) < index) fail(`The schema imports ${name} twice.`)
       if (chain.includes(name))
-        fail(`The imports form a circle: ${[...chain.slice(chain.indexOf(name)), name].join(', ')}.`)
+        fail(`The imports form a cycle: ${[...chain.slice(chain.indexOf(name)), name].join(', ')}.`)
       if (chain.length > MAX_IMPORT_DEPTH) fail(`The imports are more than ${MAX_IMPORT_DEPTH} files deep.`)
       if (done.has(name)) continue
       const wellKnown = WELL_KNOWN_FILES.get(name)

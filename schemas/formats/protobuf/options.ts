@@ -59,7 +59,7 @@ export function applyOption(option: WrittenOption, source: Source, names: Names,
           known.map((other) => other.name),
         )
         fail(
-          `is unknown. ${near === undefined ? 'The name of a custom option stands in parentheses.' : `Did you mean ${near}?`}`,
+          `is unknown. ${near === undefined ? 'The name of a custom option must be in parentheses.' : `Did you mean ${near}?`}`,
         )
       }
     }
@@ -92,7 +92,7 @@ export function applyOption(option: WrittenOption, source: Source, names: Names,
   try {
     mergeFromText(optionsType, options, text, { registry })
   } catch (error) {
-    fail(`has a wrong value: ${(error as Error).message.slice(0, 200)}.`)
+    fail(`has an invalid value: ${(error as Error).message.slice(0, 200)}.`)
   }
 }
 

@@ -83,10 +83,7 @@ export function checkRules(source: Source, names: Names): void {
     const { name, number, label, type, options } = field
     const that = (isRight: boolean, rest: string): void => check(isRight, field, `The field ${name} ${rest}`)
     that(number >= 1 && number <= MAX_FIELD_NUMBER, `has the number ${number}. Use 1 to ${MAX_FIELD_NUMBER}.`)
-    that(
-      number < 19_000 || number > 19_999,
-      `has the number ${number}. Protobuf keeps 19000 to 19999 for itself.`,
-    )
+    that(number < 19_000 || number > 19_999, `has the number ${number}. Protobuf reserves 19000 to 19999.`)
     that(
       label !== Label.REQUIRED || syntax === 'proto2',
       'is required, which only proto2 allows. Remove that word.',

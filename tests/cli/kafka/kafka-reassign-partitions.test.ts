@@ -90,7 +90,7 @@ test('--generate wants racks on all brokers or on none, and names a broker that 
   expect(JSON.parse(stdout)).toMatchObject({
     proposed: { partitions: [{ replicas: [1, 2] }, { replicas: [2, 1] }] },
   })
-  expect(stderr).toContain('Broker 7 does not run')
+  expect(stderr).toContain('Broker 7 is not running')
 })
 
 describe('after the loss of a broker', () => {

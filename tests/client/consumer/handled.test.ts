@@ -270,7 +270,7 @@ describe.each(['classic', 'consumer'] as const)('a %s group that starts at lates
     await pollUntil(() => consumer.assignment().length === 0, 'the partitions are revoked')
     await scene.create(topic, numbers(20))
     expect(await takeValues(consumer, 20)).toEqual(numbers(20))
-    expect(scene.warnings).toContainEqual(expect.stringContaining('deleted and made again'))
+    expect(scene.warnings).toContainEqual(expect.stringContaining('deleted and recreated'))
   })
 
   test('reads new topics of its pattern once, although it never commits', async () => {

@@ -245,7 +245,7 @@ describe('runBatch', () => {
 })
 
 test.each([
-  ['run', { concurrency: 0 }, 'The option concurrency of run is 0. It must be a whole number from 1 on.'],
+  ['run', { concurrency: 0 }, 'The option concurrency of run is 0. It must be a whole number of 1 or more.'],
   ['runBatch', { concurrency: 1.5 }, 'concurrency of runBatch is 1.5'],
   ['runBatch', { maxRecords: 0 }, 'maxRecords of runBatch is 0'],
   ['runBatch', { maxWaitMs: -1 }, 'maxWaitMs of runBatch is -1'],

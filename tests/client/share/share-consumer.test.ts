@@ -70,7 +70,7 @@ describe('poll', () => {
     expect(await polled(scene.subscriber(queue))).toEqual(['2#1', '3#1', '4#1'])
   })
 
-  test('commit fails for a record whose lock has run out', async () => {
+  test('commit fails for a record whose lock has expired', async () => {
     const queue = await scene.queue(['a'], SHORT_LOCKS)
     const slow = scene.subscriber(queue)
     await slow.poll()
@@ -167,7 +167,7 @@ describe('work', () => {
 
   test.each([
     ['maxWorkMs is over', {}, 50, 'raise maxWorkMs'],
-    ['the lock is lost', { ...SHORT_LOCKS, 'share.renew.acknowledge.enable': 'false' }, 9000, 'has run out'],
+    ['the lock is lost', { ...SHORT_LOCKS, 'share.renew.acknowledge.enable': 'false' }, 9000, 'has expired'],
   ])(
     'the signal is aborted when %s, and returning then accepts nothing',
     async (_, settings, maxWorkMs, why) => {

@@ -52,7 +52,7 @@ test('a source that wakes drops what it has read, and warns of the records that 
   freeze()
   woken.resolve()
   expect(await scene.values('sleepy', 2)).toEqual(['start 1', 'start 2'])
-  expect(await warningOf(rest, 'sleepy')).toMatch(/stood still for 1\d\d s.*exactly\.once\.source\.support/)
+  expect(await warningOf(rest, 'sleepy')).toMatch(/stalled for 1\d\d s.*exactly\.once\.source\.support/)
 })
 
 test('an HTTP sink that wakes names the offsets of the requests that may have come late', async () => {
@@ -70,5 +70,5 @@ test('an HTTP sink that wakes names the offsets of the requests that may have co
     topics: 'hooks',
     ...AS_TEXT,
   })
-  expect(await warningOf(rest, 'hooks')).toMatch(/stood still for 1\d\d s.*hooks-0 to 0/)
+  expect(await warningOf(rest, 'hooks')).toMatch(/stalled for 1\d\d s.*hooks-0 to 0/)
 })

@@ -38,7 +38,7 @@ test.each<[string, string, Properties, Value]>([
   ['TimestampRouter', 'needs a timestamp', {}, 'secret'],
   [
     'TimestampConverter$Value',
-    'no date of the format yyyy',
+    'not a date in the format yyyy',
     { 'target.type': 'unix', format: 'yyyy' },
     'secret',
   ],

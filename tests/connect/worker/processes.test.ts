@@ -137,7 +137,7 @@ test('a plugin that crashes, blocks or leaks ends alone', async () => {
   const causes = {
     crashes: 'has not caught an error: Late',
     leaks: 'connector.heap.mb',
-    blocks: 'has answered nothing',
+    blocks: 'has not responded',
   }
   for (const name of Object.keys(causes)) await rest.put(name, { 'connector.class': 'faulty' })
   for (const [name, words] of Object.entries(causes))

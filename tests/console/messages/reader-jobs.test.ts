@@ -80,7 +80,7 @@ test('two searches run at a time, whatever the tails do, and a slot is free when
   leaving.abort()
   expect((await waiting).done).toBe(false)
   clock.advance(BOUNDS.silenceMs)
-  await expect(asleep.next()).rejects.toThrow('The browser has taken no records for 60 s.')
+  await expect(asleep.next()).rejects.toThrow('The browser has read no records for 60 s.')
   expect(await Promise.all([search().next(), search().next()])).toHaveLength(2)
 })
 

@@ -86,7 +86,7 @@ test.each([`release: ${THEIRS}\n`, 'release:\n'])(
     const { release, plan, lines } = await planned(line)
     expect([release.id, plan.serverProperties]).toEqual([THEIRS, 'theirs=1\n'])
     expect(lines.join('\n')).toMatch(
-      /this checkout makes release [0-9a-f]{16}. To use it: npm run provision -- upgrade$/m,
+      /this checkout builds release [0-9a-f]{16}. To use it: npm run provision -- upgrade$/m,
     )
   },
 )

@@ -128,7 +128,7 @@ test('a plain cluster keeps the certificates of an earlier release, and secure r
   )
   expect(await trial.look(await wanted(trial))).toMatchObject(NOTHING)
   const { changes } = await secure(trial)
-  expect(changes.filter(({ what }) => what.endsWith('is not for a server'))).toHaveLength(3)
+  expect(changes.filter(({ what }) => what.endsWith('is not a server certificate'))).toHaveLength(3)
 })
 
 test('secure refuses another release, a firewall and a stopped broker, before any change', async () => {

@@ -138,7 +138,7 @@ test.each([
   [[`${FIXED}=many`], `${FIXED}: many: must be a whole number`],
   [['num.partitions=0'], 'num.partitions: 0: must be at least 1'],
   [['node.id=7'], "node.id: follows from each node's own entry and cannot be set here"],
-  [['x.y='], 'x.y: is not a setting of the broker'],
+  [['x.y='], 'x.y: is not a broker setting'],
   [[`${FIXED}=1`, `${FIXED}=2`], `${FIXED} is given twice`],
 ])('set refuses %j before it changes anything', async (words, message) => {
   trial.fate.commands = 0
@@ -211,7 +211,7 @@ test('set changes only the chosen environment in cluster.yaml', async () => {
 
 test('set keeps the new value in cluster.yaml after a failed roll, and apply completes it', async () => {
   trial.machine(3).breaks = true
-  await expect(set(`${FIXED}=24`)).rejects.toThrow(/Some nodes have what is new in cluster.yaml by now/)
+  await expect(set(`${FIXED}=24`)).rejects.toThrow(/Some nodes already have the changes in cluster.yaml/)
   expect(text()).toContain(`${FIXED}: 24`)
   trial.machine(3).breaks = false
   await trial.apply({ retentionHours: '24' })
@@ -220,7 +220,7 @@ test('set keeps the new value in cluster.yaml after a failed roll, and apply com
 
 test('the same set completes a failed roll once the broker that failed runs again', async () => {
   trial.machine(3).breaks = true
-  await expect(set(`${FIXED}=24`)).rejects.toThrow(/the same set again, or .* apply, completes it/)
+  await expect(set(`${FIXED}=24`)).rejects.toThrow(/repeat the same set, or run: .* apply/)
   trial.machine(3).breaks = false
   // On a host, systemd starts a failed broker again.
   await trial.machine(3).run(restartUnit(BROKER_UNIT))

@@ -165,7 +165,7 @@ describe('with a release named in cluster.yaml', () => {
     trial.machine(2).breaks = true
     const keeping = { file: await readClusterFile(path), edits: [] }
     await expect(trial.upgrade({ releaseId: SECOND }, keeping)).rejects.toThrow(
-      /apply, completes it[^]*-- rollback/,
+      /To complete them, .* apply[^]*-- rollback/,
     )
     expect(await named()).toBe(SECOND)
   })

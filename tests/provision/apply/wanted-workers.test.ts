@@ -37,7 +37,7 @@ test.each([
   [{ connectors: { out: 'absent.json' } }, /absent\.json cannot be read \(ENOENT\)/],
   [{ connect: { settings: { 'group.id': 'mine' } } }, /provisioning sets this key/],
   [{ connect: { settings: { 'value.converter': 'Nope' } } }, /connect\.settings: .*Nope/],
-  [{ connect: { port: 9405 } }, /9405 is for the console/],
+  [{ connect: { port: 9405 } }, /9405 is for traffic between the consoles/],
   [{ connect: { plugins: 'absent' } }, /connect\.plugins: ENOENT/],
   [{ connectors: {}, users: { 'brokerkit-connect': {} } }, /logs in with this name/],
   [{ connectors: {}, users: { ann: { streams: ['brokerkit'] } } }, /would cover the workers/],

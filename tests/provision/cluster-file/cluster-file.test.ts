@@ -114,8 +114,8 @@ describe('cluster.yaml is refused, with the place of the mistake, for', () => {
 
   test('several mistakes at once', () => {
     expect(mistakes(`${THREE_VMS}ssh: { port: 70000 }\naccept: [corse]\n`)).toEqual([
-      'cluster.yaml:6:14: ssh.port: must be <= 65535 (the port of sshd, 1 to 65535; default: the one of ~/.ssh/config, or 22)',
-      'cluster.yaml:7:10: accept[0]: "corse" is none of os, cores, memory, disk, clock, names, public; did you mean cores?',
+      'cluster.yaml:6:14: ssh.port: must be <= 65535 (the port of sshd, 1 to 65535; default: the one in ~/.ssh/config, or 22)',
+      'cluster.yaml:7:10: accept[0]: "corse" is not one of os, cores, memory, disk, clock, names, public; did you mean cores?',
     ])
   })
 
@@ -133,7 +133,7 @@ describe('cluster.yaml is refused, with the place of the mistake, for', () => {
       expect.stringMatching(/^cluster\.yaml:9:21: broker\.settings\["num\.partitions"\]: many: /),
       expect.stringMatching(/^cluster\.yaml:10:15: .*follows from each node's own entry/),
       expect.stringMatching(/^cluster\.yaml:11:24: .*has no effect: there is no ZooKeeper/),
-      expect.stringMatching(/^cluster\.yaml:12:14: .*is not a setting of the broker/),
+      expect.stringMatching(/^cluster\.yaml:12:14: .*is not a broker setting/),
     ])
   })
 
@@ -145,9 +145,17 @@ describe('cluster.yaml is refused, with the place of the mistake, for', () => {
     ])
   })
 
+  test('a key without a value', () => {
+    expect(mistakes(THREE_VMS.replace('name: demo', 'name:'))).toEqual([
+      expect.stringMatching(
+        /^cluster\.yaml:1:\d+: name: an empty value is not a string \(the cluster's name/,
+      ),
+    ])
+  })
+
   test('a number where text is required', () => {
     expect(mistakes(`${THREE_VMS}quorum: { etcd: { version: 3.6, sha256: { x64: abc } } }\n`)).toEqual([
-      'cluster.yaml:6:28: quorum.etcd.version: 3.6 is not a text (put it into quotes) (an etcd release, for example 3.6.5)',
+      'cluster.yaml:6:28: quorum.etcd.version: 3.6 is not a string; put it in quotes (an etcd release, for example 3.6.5)',
       'cluster.yaml:6:48: quorum.etcd.sha256.x64: "abc" is not valid (64 hexadecimal digits)',
     ])
   })
@@ -155,7 +163,7 @@ describe('cluster.yaml is refused, with the place of the mistake, for', () => {
   test.each([
     ['a: [', /^cluster\.yaml:1:5: .*must be sufficiently indented and end with a \]/],
     ['name: a\nname: b\n', /^cluster\.yaml:2:1: Map keys must be unique, and name is set further up/],
-    ['name: demo\nnodes: *n\n', /^cluster\.yaml:2:8: \*n stands for nothing: there is no &n before it/],
+    ['name: demo\nnodes: *n\n', /^cluster\.yaml:2:8: \*n is an undefined alias: there is no &n before it/],
     ['name: &a [*a]\n', /^cluster\.yaml:1:1: its aliases cannot be resolved/],
     ['name: a\n---\nname: b\n', /^cluster\.yaml:2:1: a second document begins here/],
     [`${THREE_VMS}? [a]\n: 1\n`, /^cluster\.yaml:1:1: \["\[ a \]"\]: unknown key/],
@@ -164,7 +172,7 @@ describe('cluster.yaml is refused, with the place of the mistake, for', () => {
     ['# nothing yet\n', /: the file is empty: /],
     [
       `${THREE_VMS}ssh:\n\tport: 22\n`,
-      /^cluster\.yaml:7:1: the line is indented with a tab; YAML wants spaces$/,
+      /^cluster\.yaml:7:1: the line is indented with a tab; YAML needs spaces$/,
     ],
     [
       'name: demo\nnodes:\n\t- id: 1\n    address: 10.0.0.1\nssh:\n  port: 22\n',
@@ -194,7 +202,7 @@ describe('cluster.yaml is refused, with the place of the mistake, for', () => {
       THREE_VMS.replace('demo', 'Demo'),
       /^cluster\.yaml:1:7: name: "Demo" is not valid \(.*lower-case letters/,
     ],
-    [THREE_VMS.replace(/ {2}- \{ id: 3.*\n/, ''), /^cluster\.yaml:3:3: nodes: there are 2; .* wants 3 or 5/],
+    [THREE_VMS.replace(/ {2}- \{ id: 3.*\n/, ''), /^cluster\.yaml:3:3: nodes: there are 2; .* needs 3 or 5/],
     [
       THREE_VMS.replace('10.0.0.3', '10.0.0.1'),
       /nodes\[2\]\.address: 10\.0\.0\.1 is used twice; each node needs its own/,
@@ -220,8 +228,8 @@ describe('cluster.yaml is refused, with the place of the mistake, for', () => {
 
   test('the fence of a code block that was pasted with the file', () => {
     expect(mistakes(`\`\`\`yaml\n${THREE_VMS}\`\`\`\n`)).toEqual([
-      'cluster.yaml:1:1: ``` is the fence of a code block, which is not part of the file: take the line out',
-      'cluster.yaml:7:1: ``` is the fence of a code block, which is not part of the file: take the line out',
+      'cluster.yaml:1:1: ``` is the fence of a code block, which is not part of the file: remove the line',
+      'cluster.yaml:7:1: ``` is the fence of a code block, which is not part of the file: remove the line',
     ])
   })
 
@@ -252,7 +260,7 @@ describe('machines on AWS', () => {
     'are not opened to the whole internet without allowAnywhere: %s',
     (range) => {
       expect(mistakes(AWS.replace('203.0.113.0/24', '0.0.0.0/0'))).toEqual([
-        'cluster.yaml:5:13: aws.sshFrom[0]: 0.0.0.0/0 is the whole internet; name your own range, or say allowAnywhere: [ssh] if you mean it',
+        'cluster.yaml:5:13: aws.sshFrom[0]: 0.0.0.0/0 is the whole internet; name your own range, or set allowAnywhere: [ssh] if you mean it',
       ])
       expect(mistakes(aws(`clientsFrom: [${range}]`))).toHaveLength(1)
     },
@@ -274,7 +282,7 @@ describe('machines on AWS', () => {
     ],
     [
       aws('clientsFrom: [sg-eks]'),
-      /aws\.clientsFrom\[0\]: "sg-eks" is neither the id of a security group, as sg-0/,
+      /aws\.clientsFrom\[0\]: "sg-eks" is neither the id of a security group, such as sg-0/,
     ],
     [AWS.replace('203.0.113.0/24', 'sg-01234567'), /aws\.sshFrom\[0\]: "sg-01234567" is not an IPv4 range/],
     [aws('volumeKmsKey: volumes'), /aws\.volumeKmsKey: "volumes" is not valid .*alias\/NAME, a key id/],
@@ -292,7 +300,7 @@ describe('machines on AWS', () => {
     ],
     [
       aws('subnetIds: [subnet-0123456789abcdef0]\n  vpcId: vpc-0123456789abcdef0'),
-      /^cluster\.yaml:7:10: aws\.vpcId: follows from aws\.subnetIds/,
+      /^cluster\.yaml:7:10: aws\.vpcId: is derived from aws\.subnetIds/,
     ],
     [
       AWS.replace('id: 2', 'id: 2, address: a-name') + '  subnetIds: [subnet-0123456789abcdef0]\n',
@@ -301,7 +309,7 @@ describe('machines on AWS', () => {
     [aws('subnetIds: [subnet-1]'), /^cluster\.yaml:6:15: aws\.subnetIds\[0\]: "subnet-1" is not valid/],
     [
       aws('keyName: mine\n  publicKeyFile: id.pub'),
-      /aws\.publicKeyFile: no key pair is made where aws\.keyName/,
+      /aws\.publicKeyFile: no key pair is created if aws\.keyName/,
     ],
     [
       aws('instanceProfile: mine\n  sessionManager: true'),

@@ -36,7 +36,7 @@ test.each([512, 1000, 5120, 60_000])('brokers with %d MiB need no more than with
 })
 
 test.each([
-  [9405, 'the consoles among themselves'],
+  [9405, 'traffic between the consoles'],
   [9404, "the brokers' metrics"],
   [2379, 'the quorum'],
 ])('a service cannot take port %d', (port, holder) => {

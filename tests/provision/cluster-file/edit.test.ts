@@ -127,7 +127,7 @@ describe('an edit for one environment', () => {
 
 test('a layout that a program cannot edit safely is refused', () => {
   expect(() => edit('name: demo\nours: &b { settings: {} }\nbroker: *b\n', 'a.b=1')).toThrow(
-    'cluster.yaml: its layout is not one that a.b can be changed in by a program',
+    'cluster.yaml: a.b cannot be changed automatically in this layout',
   )
 })
 

@@ -101,7 +101,7 @@ describe('a mistake is reported at the place where it was written', () => {
 
   test('in the shared part: a value that the environment does not override', () => {
     expect(changed('port: 2222', 'port: 70000')).toEqual([
-      'cluster.yaml:6:27: ssh.port: must be <= 65535 (the port of sshd, 1 to 65535; default: the one of ~/.ssh/config, or 22)',
+      'cluster.yaml:6:27: ssh.port: must be <= 65535 (the port of sshd, 1 to 65535; default: the one in ~/.ssh/config, or 22)',
     ])
     expect(changed('num.partitions: 3', 'num.partition: 3')).toEqual([
       'cluster.yaml:8:30: broker.settings["num.partition"]: is unknown; did you mean num.partitions?',
@@ -112,12 +112,18 @@ describe('a mistake is reported at the place where it was written', () => {
 test.each([
   ['environments: []', /^cluster\.yaml:4:1: environments: is not a mapping of environments/],
   ['environments: {}', /^cluster\.yaml:4:1: environments: is not a mapping of environments/],
-  ['environments: { Up: }', /^cluster\.yaml:4:17: environments\.Up: is not a name/],
-  ['environments: { a: 1 }', /^cluster\.yaml:4:17: environments\.a: is not a mapping of what differs/],
-  ['environments: { a: { environments: {} } }', /^cluster\.yaml:4:22: .* an environment has none/],
+  ['environments: { Up: }', /^cluster\.yaml:4:17: environments\.Up: is not a valid name/],
+  [
+    'environments: { a: 1 }',
+    /^cluster\.yaml:4:17: environments\.a: is not a mapping of the keys that differ/,
+  ],
+  [
+    'environments: { a: { environments: {} } }',
+    /^cluster\.yaml:4:22: .* an environment cannot have this key/,
+  ],
   [
     'environments: { a: { name: x }, b: { name: x } }',
-    /^cluster\.yaml:4:33: environments\.b: has the name x, as a has; each needs its own/,
+    /^cluster\.yaml:4:33: environments\.b: has the name x, and so does a; each needs its own/,
   ],
 ])('an invalid section is refused: %s', (section, message) => {
   const text = `name: shop\nnodes:\n  - { id: 1, address: 10.0.0.1 }\n${section}\n`

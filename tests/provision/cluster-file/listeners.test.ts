@@ -92,9 +92,9 @@ test.each([
     'a port twice',
     NODE,
     '{ A: { port: 9094 }, B: { port: 9094 } }',
-    'listeners.B.port: 9094 is for A; take another',
+    'listeners.B.port: 9094 is for A; choose another',
   ],
-  ['a name of the brokers', NODE, '{ SSL: { port: 9094 } }', 'listeners.SSL: brokers have that name'],
+  ['a name of the brokers', NODE, '{ SSL: { port: 9094 } }', 'listeners.SSL: that name is reserved'],
   ['a name in small letters', NODE, '{ external: { port: 9094 } }', 'listeners: "external" is not valid'],
   [
     'a listener without a port',

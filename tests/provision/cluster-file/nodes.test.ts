@@ -106,7 +106,7 @@ environments:
   production:
 `
   expect(() => withoutNode(text, 4, 'cluster.yaml', 'staging')).toThrow(
-    /cluster.yaml: its nodes are also those of production: .*nodes of its own, under environments: staging/,
+    /cluster.yaml: its nodes are also those of production: .*its own nodes under environments: staging/,
   )
   const own = text.replace('production:', 'production: { nodes: [{ id: 1 }] }')
   expect(withoutNode(own, 4, 'cluster.yaml', 'staging')).toBe(own.replace(', { id: 4 }', ''))

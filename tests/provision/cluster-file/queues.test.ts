@@ -15,12 +15,12 @@ test.each([
   ['queues: { jobs: { partitions: 2 } }\ntopics: { jobs: {} }', 'also under topics'],
   ['queues: { jobs: { workers: [mailr] } }\nusers: { mailer: {} }', 'did you mean mailer?'],
   ['queues: { jobs: { group: { share.retry.backof.ms: 1 } } }', 'did you mean share.retry.backoff.ms?'],
-  ['queues: { jobs: { group: { consumer.session.timeout.ms: 1 } } }', 'not a setting of share groups'],
+  ['queues: { jobs: { group: { consumer.session.timeout.ms: 1 } } }', 'not a share group setting'],
   ['queues: { jobs: { group: { share.auto.offset.reset: first } } }', 'earliest'],
   ['queues: { jobs: { group: { errors.deadletterqueue.topic.name: failed } } }', 'begin with dlq.'],
   [
     'queues: { dlq.a: { group: { errors.deadletterqueue.topic.name: dlq.a } } }',
-    'another topic than the queue',
+    'a different topic from the queue',
   ],
 ])('%s is refused', (lines, message) => {
   expect(() => parse(lines)).toThrow(message)

@@ -142,7 +142,7 @@ test.each<[string, Answers, RegExp]>([
   [
     'two nodes',
     { nodes: '10.0.0.1,10.0.0.2' },
-    /nothing was written:\n {2}nodes: there are 2; .* wants 3 or 5/,
+    /nothing was written:\n {2}nodes: there are 2; .* needs 3 or 5/,
   ],
   [
     'a space behind a comma, where the shell ends the list',
@@ -151,7 +151,7 @@ test.each<[string, Answers, RegExp]>([
   ],
   ['an address twice', { nodes: '10.0.0.1,10.0.0.1,10.0.0.2' }, /10\.0\.0\.1 is used twice/],
   ['a name that nobody knows', { nodes: 'nix.invalid' }, /nix\.invalid is not an IP address.*ENOTFOUND/],
-  ['nothing between commas', { nodes: '10.0.0.1,,10.0.0.2' }, /an address is missing at a comma/],
+  ['nothing between commas', { nodes: '10.0.0.1,,10.0.0.2' }, /an address is missing next to a comma/],
   ['a bad name', { name: 'My: shop', nodes: NODES }, /name: "My: shop" is not valid/],
   ['a bad region', { aws: 'frankfurt' }, /aws\.region: "frankfurt" is not valid/],
   [
@@ -161,7 +161,7 @@ test.each<[string, Answers, RegExp]>([
   ],
   ['both kinds of machines', { nodes: NODES, aws: 'eu-central-1' }, /choose one/],
   ['Session Manager for own machines', { nodes: NODES, sessionManager: true }, /is for machines on AWS/],
-  ['no machines', {}, /say which machines: --nodes, or --aws/],
+  ['no machines', {}, /choose the machines: --nodes, or --aws/],
   ['a range for machines that exist', { nodes: NODES, sshFrom: '10.0.0.0/8' }, /leave it out with --nodes/],
 ])('init refuses %s, and writes nothing', async (_, answers, message) => {
   await expect(write(answers)).rejects.toThrow(message)

@@ -58,7 +58,7 @@ test('a look distinguishes files, folders, links and missing paths', () => {
 })
 
 test('an unexpected answer is an error, not a missing file', () => {
-  expect(() => files.parseLook('')).toThrow('not a look at a file')
+  expect(() => files.parseLook('')).toThrow('unexpected output of a file check')
 })
 
 test('a file is replaced with its owner and mode, and no temporary file is left', () => {

@@ -45,6 +45,6 @@ test('a command that does not exist does not affect the others', () => {
 
 test('output that was cut short is refused', () => {
   expect(() => parseGathered({ stdout: 'a\nmark 0\nb', stderr: '\nmark\n' }, 2, 'mark')).toThrow(
-    '2 commands were run as one, and 1 of them answered',
+    '2 commands were run together, and 1 of them returned a result',
   )
 })

@@ -77,7 +77,7 @@ test("after the schemas' files were removed, doctor's command lets the registry 
     exitCode: 1,
     stderr: expect.stringContaining('--accept-loss'),
   })
-  expect(await obey(commandsIn((await named())!)[0]!, path.dirname(folder))).toContain('take new schemas')
+  expect(await obey(commandsIn((await named())!)[0]!, path.dirname(folder))).toContain('accept new schemas')
   expect(await named()).toBeUndefined()
   const settings = readClientProperties(path.join(folder, 'shop.properties'))
   const registry = new SchemaRegistry((await registryOptionsOf(settings))!)

@@ -107,7 +107,7 @@ test('a new quorum does not wait for lost members', async () => {
 test('settings that brokerkit did not write are refused before any data is moved', async () => {
   const host = hostWith('name: node-1\n')
   await expect(beginQuorum([{ inventory, host }], 'trial', 'trial-now', systemClock)).rejects.toThrow(
-    /quorum.json is not as brokerkit writes it/,
+    /quorum.json differs from what brokerkit writes/,
   )
   expect(host.ran.some((command) => command.includes('set-aside'))).toBe(false)
 })

@@ -262,7 +262,7 @@ test('add refuses wrong words, and quotes no private key', async () => {
   expect(await refusal('eve', eve.privateKey)).toMatch(/^[^1]*that is a private key[^1]*age1$/)
   expect(await refusal('eve', eve.publicKey.slice(0, -1))).toContain('not a public age key')
   expect(await refusal(eve.publicKey)).toContain('comes first')
-  expect(await refusal('a b', eve.publicKey)).toContain('is not a name')
+  expect(await refusal('a b', eve.publicKey)).toContain('is not a valid name')
   expect(await refusal('bob', eve.publicKey)).toContain('with another key')
   expect(await refusal('eve', bob.publicKey)).toContain('already, as bob')
   expect(await refusal('bob', bob.publicKey)).toMatchObject({ fileChanged: false })

@@ -81,11 +81,11 @@ test('a trip that takes too long names the command that was running', async () =
   here.run = ({ argv }, options) => {
     const { stdout } = spawnSync(argv[0]!, { input: options!.stdin as string, encoding: 'utf8' })
     options!.onOutput?.(stdout.slice(0, stdout.indexOf('hangs')))
-    return Promise.reject(new HostError('here: "sh" took too long and was given up'))
+    return Promise.reject(new HostError('here: "sh" took too long and was aborted'))
   }
   const host = new GatheringHost(here)
   await expect(Promise.all(['first', 'hangs', 'last'].map((word) => host.run(echo(word))))).rejects.toThrow(
-    'here: "echo hangs" took too long and was given up',
+    'here: "echo hangs" took too long and was aborted',
   )
 })
 

@@ -117,7 +117,7 @@ test('output is returned complete, and too much output is an error', async () =>
   await reach(answering(output, 0))
   expect((await host!.run(command('metadata'))).stdout).toHaveLength(output.length)
   await expect(host!.attempt(command('metadata'), { maxOutputChars: 1000 })).rejects.toThrow(
-    'node 1 (b-1): "metadata" printed too much output and was given up',
+    'node 1 (b-1): "metadata" printed too much output and was aborted',
   )
 })
 
@@ -147,13 +147,13 @@ test('a held command also reports a sudo that asks for a password', async () => 
 test('a command that takes too long is given up', async () => {
   await reach(silent)
   await expect(host!.run(command('sleep', '999'), { timeoutMs: 50 })).rejects.toThrow(
-    'node 1 (b-1): "sleep 999" took too long and was given up',
+    'node 1 (b-1): "sleep 999" took too long and was aborted',
   )
 })
 
 test('a channel that never opens or never closes is given up after the timeout', async () => {
   await reach(silent, { ignoresSessions: true })
-  const late = 'node 1 (b-1): "id" took too long and was given up'
+  const late = 'node 1 (b-1): "id" took too long and was aborted'
   await expect(host!.run(command('id'), { timeoutMs: 50 })).rejects.toThrow(late)
   host!.close()
   server!.stop()

@@ -99,7 +99,7 @@ describe('the devices', () => {
     [
       'an encrypted disk of another place',
       [sees('b', 'device /dev/b\n'), [/encryption[^]* \/dev\/b /, 'elsewhere brokerkit_logs3\n']],
-      '/dev/b is disk 3 (/home/kafka/logs3), but the list has it in place 2',
+      '/dev/b is disk 3 (/home/kafka/logs3), but the list has it at position 2',
     ],
   ])('%s is refused', async (_, answers, message) => {
     await expect(lookAtDevice(nodeWith(TWO, FIRST, ...answers), FILE)).rejects.toThrow(message)

@@ -93,7 +93,7 @@ test('a missing release is fetched once from another host, and refused if altere
   const other = await archived(theirs, { 'broker/main.ts': 'altered' })
   const altered = (await readFile(archiveOf(other, options(theirs)))).toString('base64')
   await expect(namedRelease(id, [lacks(), has(altered)], options(ours))).rejects.toThrow(
-    /is not release [0-9a-f]{16} as it was made/,
+    /is not the original release [0-9a-f]{16}/,
   )
   expect(await readdir(path.join(ours, 'releases'))).toEqual([])
   const { release } = await namedRelease(id, [lacks(), has(packed)], options(ours))

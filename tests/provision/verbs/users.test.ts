@@ -100,7 +100,7 @@ test('add-user keeps comments, creates the topic, and the user writes and consum
 test.each([
   ['add-user shop --admin', 1, 'the user shop exists already'],
   ['add-user ANONYMOUS --admin', 64, 'every client that does not log in'],
-  ['add-user robot --login oauth', 1, 'the brokers take no tokens yet'],
+  ['add-user robot --login oauth', 1, 'the brokers accept no tokens yet'],
   ['reset-password shop --password-stdin', 64, 'needs one line with the password'],
   ['remove-user shopp', 1, 'Did you mean shop?'],
 ])('%s is refused', async (line, exitCode, message) => {

@@ -93,7 +93,7 @@ test.each<[string, (typeof LISTENERS)[number], ClientSecurity, RegExp]>([
     'a mechanism that is off',
     'CLIENTS',
     { tls, login: { ...SHOP, mechanism: 'SCRAM-SHA-256' } },
-    /PLAIN.* sasl\.mechanism does not fit/,
+    /PLAIN.* sasl\.mechanism does not match/,
   ],
   [
     'a wrong password',

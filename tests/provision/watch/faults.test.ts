@@ -261,7 +261,7 @@ const faults: readonly (readonly [string, ClusterFacts, readonly Expected[]])[] 
   [
     'a member whose data differ',
     facts(undefined, { view: viewOf({}, alarmed('CORRUPT')) }),
-    [['quorum-corrupt', /the member on node 2 has other data than the rest/, /runbooks/]],
+    [['quorum-corrupt', /the member on node 2 has different data from the rest/, /runbooks/]],
   ],
   [
     'a disk that something else has filled',

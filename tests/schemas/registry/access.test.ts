@@ -192,7 +192,7 @@ test.each([
   [{ listeners: 'localhost:8081' }, 'listeners has localhost:8081'],
   [{ listeners: 'https://127.0.0.1:0' }, 'needs ssl.keystore.location'],
   [{ 'schema.compatibility.level': 'some' }, 'schema.compatibility.level'],
-  [{ 'ssl.client.auth': 'true' }, 'no certificates of clients'],
+  [{ 'ssl.client.auth': 'true' }, 'does not accept client certificates'],
   [
     { 'kafkastore.security.protocol': 'PLAINTEXT', 'authentication.method': 'BASIC' },
     'only at a listener with SASL',

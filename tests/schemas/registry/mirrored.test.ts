@@ -90,7 +90,7 @@ test.each([
     await waitUntil(() => serves(registry, last, 2), 'a later schema is here')
     expect(await registry.register('s1', fixed(1))).toBe(first)
     await expect(registry.register('new', fixed(9))).rejects.toThrow(
-      /42205 The registry only reads, because _schemas is mirrored.*mirror cut-over/,
+      /42205 The registry is read-only, because _schemas is mirrored.*mirror cut-over/,
     )
 
     if (name === 'fail-over') {

@@ -125,7 +125,7 @@ describe('serdes', () => {
     await expect(serde.encoderFor('both')).rejects.toThrow('names both version 2 of "twice" and')
     await server.ask('POST /import', { versions: [{ ...both, subject: 'both-value', version: 1, id: 900 }] })
     expect(await serde.deserialize(await serde.serialize('both', ORDER))).toEqual(ORDER)
-    expect(warnings).toEqual([expect.stringContaining('only the first one counts')])
+    expect(warnings).toEqual([expect.stringContaining('only the first one is used')])
   })
 
   test('Streams does not turn one Protobuf message into another', async () => {

@@ -45,7 +45,7 @@ test.each([
       call(() => Promise.reject(new Error('unseen'))),
       'skip',
     ),
-  ).toThrow(`${method}() gave a promise`)
+  ).toThrow(`${method}() returned a promise`)
 })
 
 test.each<Case>([
@@ -97,10 +97,10 @@ test.each<Case>([
 
 test.each<Case>([
   ["must return a list, such as [] or [one], but returned 'v'", (s) => s.flatMapValues(String as never)],
-  ['mapValues() gave undefined', (s) => s.mapValues(idle() as never)],
-  ['groupBy() gave undefined', (s) => s.groupBy(idle() as never).count()],
-  ['must give { key, value }', (s) => s.map((value, key) => [key, value] as never)],
-  ['aggregate() gave undefined', (s) => s.groupByKey().aggregate(() => 0, idle() as never)],
+  ['mapValues() returned undefined', (s) => s.mapValues(idle() as never)],
+  ['groupBy() returned undefined', (s) => s.groupBy(idle() as never).count()],
+  ['must return { key, value }', (s) => s.map((value, key) => [key, value] as never)],
+  ['aggregate() returned undefined', (s) => s.groupByKey().aggregate(() => 0, idle() as never)],
   [
     'JSON cannot keep Set',
     (s) =>
@@ -139,7 +139,7 @@ test.each<Case>([
       ),
   ],
   [
-    'without end',
+    'endlessly',
     (s) =>
       s.process(
         ({ timers }) => {

@@ -151,7 +151,7 @@ test('mapAsync needs a result only if a step follows', async () => {
   await driver.settled()
   expect(valuesOf(driver)).toEqual([['v', 'k', false]])
   driver.input('in').pipe('bad')
-  await expect(driver.settled()).rejects.toThrow('mapAsync() gave undefined')
+  await expect(driver.settled()).rejects.toThrow('mapAsync() returned undefined')
 })
 
 test('a timer fires after a crash without another record, with its key and its time', () => {

@@ -161,7 +161,7 @@ describe('a changed topology', () => {
     await streams.close()
     const elsewhere = { 'state.dir': scene.newPath('empty') }
     expect(await scene.failureOf(elsewhere, windowsOf(20))).toMatch(
-      new RegExp(`wants windows of 20 ms in store windows.* --input-topics ${topic}$`),
+      new RegExp(`expects windows of 20 ms in store windows.* --input-topics ${topic}$`),
     )
     expect([...(await scene.start(elsewhere, windowsOf(10))).store('windows').all()]).toHaveLength(1)
   })

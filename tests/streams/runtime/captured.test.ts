@@ -285,7 +285,7 @@ test('a topic with more partitions, and one that was created again, stop their t
   await (await copied(topic, 1)).close()
   await createPartitions(scene.cluster, [{ name: topic, count: 2 }])
   await scene.write(topic, [{ ...change(2, { id: 2 }), partition: 1 }])
-  await confirm(topic, 'has got more partitions', 1, 2)
+  await confirm(topic, 'has gained partitions', 1, 2)
   await deleteTopics(scene.cluster, [topic])
   await scene.topic('in', 1, WHOLE)
   await insert(topic, 3)

@@ -44,12 +44,12 @@ test('a new step before a store needs its own token once, and other steps need n
   )
   const filtered = ofStream((stream) => count(stream.filter(Boolean)))
   const refusal = await scene.failureOf({}, filtered)
-  expect(refusal).toMatch('Store counts was filled by other steps')
+  expect(refusal).toMatch('Store counts was filled by different steps')
   await deploy(filtered, accepting(refusal))
   expect(scene.warnings.at(-1)).toMatch('continues because of accept.topology.change')
   await deploy(filtered)
   const third = ofStream((stream) => count(stream.mapValues(String)))
-  expect(await scene.failureOf(accepting(refusal), third)).toMatch('other steps')
+  expect(await scene.failureOf(accepting(refusal), third)).toMatch('different steps')
 })
 
 test('both topologies of an accepted change start without a token, during the deploy and after it', async () => {
@@ -97,7 +97,7 @@ test('a new sum over a table that has rows is refused, and so is a new filter be
   expect(refusal).toMatch('Store sums is new, and would lack the rows')
   await deploy(summed, accepting(refusal))
   const filtered = built((b) => rows(b).filter(Boolean).groupBy(String).count('sums'))
-  expect(await scene.failureOf({}, filtered)).toMatch('changed. Store sums was filled by other steps')
+  expect(await scene.failureOf({}, filtered)).toMatch('changed. Store sums was filled by different steps')
 })
 
 test('a join by foreign key keeps its numbered store with the advised name', async () => {

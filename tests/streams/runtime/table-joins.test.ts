@@ -178,7 +178,7 @@ test('an order waits for its customer as long as the table is being loaded, and 
       await waitUntil(() => waitedMs(streams) > 12_500, 'the order has waited beyond the limit')
       await waitUntil(() => scene.warnings.length > 0, 'the wait is reported')
       expect(scene.warnings).toEqual([
-        expect.stringMatching(/orders.*offset 0.* has no row.*customers.*behind it wait/),
+        expect.stringMatching(/orders.*offset 0.* has no row.*customers.*after it wait/),
       ])
       await customer(1000, 'a', 'last')
       return results(1)

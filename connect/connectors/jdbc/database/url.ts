@@ -60,7 +60,7 @@ export function parseUrl(text: string): JdbcUrl {
   const refused =
     REFUSED.find((name) => parameters.has(name.toLowerCase())) ??
     ['channelBinding', 'gssEncMode'].find((name) => parameters.get(name.toLowerCase()) === 'require')
-  if (refused) throw new Error(`brokerkit does not follow its parameter ${refused}. Remove it.`)
+  if (refused) throw new Error(`brokerkit does not support its parameter ${refused}. Remove it.`)
   const timeoutMs = (name: string, usualMs: number): number => {
     const given = parameters.get(name.toLowerCase()) ?? '0'
     if (!/^\d+$/.test(given)) throw new Error(`Its parameter ${name} must be a whole number.`)

@@ -88,7 +88,7 @@ export const SETTINGS = {
     default: 'microseconds',
     doc: 'What the numbers of `timestamp.fields.list` count.',
   }),
-  'batch.size': setting.integer({ default: 3000, doc: 'The most rows in one statement.' }),
+  'batch.size': setting.integer({ default: 3000, doc: 'The maximum number of rows in one statement.' }),
   'exactly.once': setting.boolean({
     default: false,
     doc: 'Stores the offsets in the database, in one transaction with the rows (only in brokerkit).',

@@ -120,7 +120,7 @@ async function mendTable(
   if (constraint && shape.action !== 'insert') {
     const drop = constraint.drop
       ? `Run: ${constraint.drop}`
-      : `Drop the other unique keys, and give a text key a collation that tells all texts apart. To see them, run: SHOW CREATE TABLE ${shape.table}`
+      : `Drop the other unique keys, and give a text key a collation that distinguishes all strings. To see them, run: SHOW CREATE TABLE ${shape.table}`
     throw new WrongTable(
       `${refused} Rows may repeat or overtake other rows, so only the key of the records may be unique in a copy. ${drop}`,
     )

@@ -57,7 +57,7 @@ export const SETTINGS = {
   }),
   'catalog.pattern': setting.text({
     optional: true,
-    doc: 'Chooses other databases of MySQL than that of the URL, as a pattern for LIKE.',
+    doc: 'Chooses MySQL databases other than the one in the URL, as a pattern for LIKE.',
   }),
   query: setting.text({ optional: true, doc: 'A SELECT to read in place of tables.' }),
   'query.masked': setting.secret({ optional: true, doc: 'Like `query`, but treated as a password.' }),
@@ -72,7 +72,7 @@ export const SETTINGS = {
   }),
   'timestamp.column.name': setting.list({
     default: '',
-    doc: 'The columns with the time of the last change; the first that is not null counts.',
+    doc: 'The columns with the time of the last change; the first that is not null is used.',
   }),
   'timestamp.columns.mapping': setting.custom(mappingsOf, {
     default: '',

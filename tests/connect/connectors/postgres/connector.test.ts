@@ -25,7 +25,7 @@ test('a file for Debezium 1 works without a warning', () => {
 
 test.each<[Properties, string]>([
   [{ 'plugin.name': 'wal2json' }, 'Set it to pgoutput'],
-  [{ 'slot.name': "a'b" }, 'small letters, digits and underscores'],
+  [{ 'slot.name': "a'b" }, 'lower-case letters, digits and underscores'],
   [{ 'table.include.list': 'a', 'table.exclude.list': 'b' }, 'Set only one of'],
   [{ 'table.include.list': '(' }, 'regular expression'],
   [{ 'message.key.columns': 'orders' }, 'public.orders:shop,number'],

@@ -345,7 +345,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     expect(output()).not.toContain('Deleted the older records')
   }, 120_000)
 
-  test.each(['has no offset, but the topic', 'says nothing of the tables', 'was UNLOGGED'])(
+  test.each(['has no offset, but the topic', 'has no information about the tables', 'was UNLOGGED'])(
     'the advice of "%s" removes a row that has gone without an event',
     async (words) => {
       await db.query('INSERT INTO t VALUES (2, 2)')

@@ -62,7 +62,7 @@ test('JSON keeps large integers and one line, and bytes get their separator', ()
 test.each<[string, Properties, Value]>([
   ['neither Parquet nor Avro', { 'format.class': 'io.confluent.connect.s3.format.avro.AvroFormat' }, 1],
   ['neither Parquet', { 'format.class': 'io.confluent.connect.s3.format.parquet.ParquetFormat' }, 1],
-  ['does not follow store.kafka.keys', { 'store.kafka.keys': 'true' }, 1],
+  ['does not support store.kafka.keys', { 'store.kafka.keys': 'true' }, 1],
   ['without s3://', { 's3.bucket.name': 's3://lake' }, 1],
   ['needs aws.secret.access.key', { 'aws.access.key.id': 'a' }, 1],
   ['must be a time zone', { timezone: 'Mars' }, 1],
@@ -74,7 +74,7 @@ test.each<[string, Properties, Value]>([
   ['a is an array', by('Field'), { a: [] }],
   ['too long', by('Field'), { a: 'ä'.repeat(200) }],
   ['beyond the year 9999', by('Daily'), { a: 1_767_225_600_000_000 }],
-  ['a is no time', by('Daily'), { a: 'May 5' }],
+  ['a is not a valid time', by('Daily'), { a: 'May 5' }],
   ['no timestamp', by('Daily', { 'timestamp.extractor': 'Record' }), 1],
 ])('bad input is refused: %s', (message, more, value) => {
   expect(() => entryOf(more, value)).toThrow(message)

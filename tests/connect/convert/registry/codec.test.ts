@@ -196,7 +196,7 @@ test.each(['Avro', 'Protobuf', 'JsonSchema'])(
       'value.converter.auto.register.schemas': 'false',
       'value.converter.use.latest.version': 'true',
     })
-    await says(`to-unit${format}`, 'milliseconds, which is another unit')
+    await says(`to-unit${format}`, 'milliseconds, which is a different unit')
   },
 )
 

@@ -259,5 +259,5 @@ test('a registered schema must not give a number another scale or unit', async (
   ).toThrow('The field a has the scale 2')
   const { again } = await converter('Avro', latest)
   const millis = record('R', { a: { type: 'long', logicalType: 'timestamp-millis' } })
-  expect(() => again({ a: 5 }, struct({ a: COLUMNS['micros']![0] }), millis)).toThrow('another unit')
+  expect(() => again({ a: 5 }, struct({ a: COLUMNS['micros']![0] }), millis)).toThrow('a different unit')
 })

@@ -226,7 +226,7 @@ test('it says so if a partition is too large to help', async () => {
   const { preview, done } = await run()
   expect([done, preview.isEvenAfter]).toEqual([NOTHING, false])
   expect(previewText(preview)).toMatch(
-    /stays between the nodes\. .*too large.*\nMoving replicas would not improve/,
+    /remains between the nodes\. .*too large.*\nMoving replicas would not improve/,
   )
 })
 
@@ -344,7 +344,7 @@ describe('it refuses and changes nothing', () => {
     await cluster.brokers.alterSettings(throttleChanges(image!, [move], 1)!)
     await cluster.brokers.reassign({ [ORDERS]: { 0: [2] } })
     expect(await refusal()).toMatch(
-      /has not begun to move:\n {2}orders-0 is moving from brokers 1 to 2\nNothing was changed/,
+      /did not start:\n {2}orders-0 is moving from brokers 1 to 2\nNothing was changed/,
     )
   })
 

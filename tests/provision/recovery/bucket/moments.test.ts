@@ -361,7 +361,7 @@ clusterTest(
     for (const value of ['B', 'B']) await old.t.write([value])
     await old.stop()
     old.bucket.carry = reliably
-    await expect(finishBackup(old.site)).rejects.toThrow('another record at offset 2')
+    await expect(finishBackup(old.site)).rejects.toThrow('a different record at offset 2')
     await old.start()
     await takeBack(old.site, YES)
     await restoreTopic(old.site, { ...T, atMs: Date.now(), as: 'now' }, YES)

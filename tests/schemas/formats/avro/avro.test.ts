@@ -85,7 +85,7 @@ test('a problem has the path, a remedy for each side, and a record that breaks',
     },
   ])
   expect(order(sku, { name: 'count', type: 'int', default: null }).problemsReading(order(sku))).toMatchObject(
-    [{ what: expect.stringContaining('has a default that is no int') }],
+    [{ what: expect.stringContaining('has a default that is not a valid int') }],
   )
 })
 

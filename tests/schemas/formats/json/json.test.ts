@@ -33,7 +33,7 @@ describe('a schema', () => {
     [{ minLength: -1 }, 'a whole number from 0'],
     [{ multipleOf: 0 }, 'above 0'],
     [{ pattern: '(' }, 'a regular expression'],
-    [{ anyOf: [] }, 'a schema or more'],
+    [{ anyOf: [] }, 'one or more schemas'],
     [{ $ref: '#/definitions/none' }, 'nothing is there'],
     [{ $ref: 'other.json' }, 'add a reference to it'],
     [{ allOf: [{ $ref: '#' }] }, 'leads back to itself'],

@@ -87,7 +87,7 @@ describe('a schema', () => {
     [three('message M {\n  int32 a = 1\n}'), 'Line 4, column 1: Expected ";", but the schema has "}".'],
     [three('message M { strng a = 1; }'), 'Did you mean string?'],
     [three('message M { int32 a = 0; }'), 'from 1 to 536870911'],
-    [three('message M { int32 a = 19000; }'), 'keeps 19000 to 19999'],
+    [three('message M { int32 a = 19000; }'), 'reserves 19000 to 19999'],
     [
       three('message M { int32 a = 1; int32 b = 1; }'),
       'Line 2, column 26: In M, the field a and the field b both have the number 1.',
@@ -98,7 +98,7 @@ describe('a schema', () => {
     [three('import "other.proto";'), 'no reference has that name'],
     [
       three('import "circle.proto";'),
-      'The reference circle.proto, line 1, column 1: The imports form a circle',
+      'The reference circle.proto, line 1, column 1: The imports form a cycle',
     ],
     [three('import "outer.proto"; message M { Inner a = 1; }'), 'import inner.proto'],
     [three('message M {'.repeat(10_000)), 'nested more than 31 levels'],
@@ -280,7 +280,7 @@ describe('the codec', () => {
     expect(codec.decode(hex('04 00 02 0801 120178'), 0)).toEqual({ b: 1, c: 'x' })
     expect(codec.decode(hex('04 00 04 0801'), 0)).toEqual({ b: 1, c: '' })
     expect(warnings).toEqual([
-      expect.stringContaining('takes each M.A for a M.B'),
+      expect.stringContaining('mistakes each M.A for a M.B'),
       expect.stringContaining('read as a M.A, but it may be a M.B'),
       expect.stringContaining('read as a M.B, but it may be a M.A'),
     ])
