@@ -7,15 +7,21 @@ import { ACCEPTABLE_FINDINGS, type ClusterFile } from '../cluster-file/cluster-f
 import { clusterSettings, settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
 import { usedBy } from '../steps/kept-host.ts'
-import { isLost, namedRelease, type ChosenRelease } from '../steps/named-release.ts'
+import { canCopy, isLost, namedRelease, type ChosenRelease } from '../steps/named-release.ts'
 import { lacksProcesses } from '../steps/kept-processes.ts'
 import { planNode, processesOf, type ClusterSettings } from '../plan/plan.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { releaseMeant } from './release-meant.ts'
+import { releaseMeant, releaseToJoin } from './release-meant.ts'
 import type { Architecture } from '../commands/facts.ts'
 import { DEFAULT_ETCD } from '../release/sources.ts'
-import { buildRelease, isInstalled, releaseIdOf, type BuiltRelease } from '../release/release.ts'
+import {
+  buildRelease,
+  isInstalled,
+  releaseIdOf,
+  type BuiltRelease,
+  type ReleaseOptions,
+} from '../release/release.ts'
 import {
   architectureOf,
   clockFinding,
@@ -25,7 +31,7 @@ import {
   survey,
 } from '../steps/preflight.ts'
 import type { Shortcoming } from '../steps/preflight.ts'
-import type { ReleasedHost } from '../steps/services.ts'
+import { hasMemberData, type ReleasedHost } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import { unitTemplates } from '../plan/unit-templates.ts'
 import { automaticOn, wantedProcesses, withOpenPorts, type WantedProcesses } from './wanted-processes.ts'
@@ -63,6 +69,11 @@ export interface HostsOptions {
 
 export const ROOT = path.resolve(import.meta.dirname, '../..')
 
+/** True if the run leaves each node on its release, although cluster.yaml names none. */
+export function keepsReleases(verb: string | undefined, { release }: ClusterFile): boolean {
+  return release === undefined && ['add-node', 'remove-node', 'replace-node'].includes(verb ?? '')
+}
+
 /**
  * Checks that the hosts are suitable, and prepares their releases. Throws ProvisionError with all problems found. For
  * `upgrade`, hosts get the release of this checkout even if cluster.yaml names another one. Only `secure` may add security.
@@ -71,7 +82,7 @@ export async function plannedHosts(
   nodes: readonly Node[],
   target: HostsTarget,
   options: HostsOptions,
-  verb?: 'upgrade' | 'secure',
+  verb?: string,
 ): Promise<readonly ReleasedHost[]> {
   const file = settingsOf(target)
   const { progress } = options
@@ -87,7 +98,7 @@ export async function plannedHosts(
     preflight(nodes, file, security, progress, result),
   )
   const chosen = await progress.step('release', (result) =>
-    choose(architectures, file, options, verb === 'upgrade', result),
+    choose(architectures, file, options, verb, result),
   )
   const authority = await authorityOf(target, nodes, systemClock.now())
   const settings = clusterSettings(target, file, authority.trust, { security, processes })
@@ -208,40 +219,73 @@ function refusal(found: readonly Shortcoming[]): string {
   return lines.join('\n')
 }
 
-/** Chooses a release for each architecture among the hosts. */
+/** Chooses the releases, each with the nodes that get it. */
 async function choose(
   architectures: ReadonlyMap<Node, Architecture>,
   file: ClusterFile,
   { progress, root = ROOT, cache = cacheOf(root, file), isRestoring = false }: HostsOptions,
-  ofCheckout: boolean,
+  verb: string | undefined,
   result: (text: string) => void,
 ): Promise<readonly (readonly [ChosenRelease, readonly Node[]])[]> {
   const chosen: [ChosenRelease, readonly Node[]][] = []
   const said: string[] = []
   const report = (line: string): void => progress.line(`  ${line}`)
   for (const [architecture, entries] of Map.groupBy(architectures, ([, architecture]) => architecture)) {
-    const nodes = entries.map(([node]) => node)
+    const all = entries.map(([node]) => node)
     const own = { root, architecture, etcd: file.quorum.etcd ?? DEFAULT_ETCD, cache, report }
-    const id =
-      ofCheckout || file.release === undefined
-        ? undefined
-        : releaseMeant(file.release, await Promise.all(nodes.map(usedBy)))
-    // A checkout without installed packages cannot compute its release id. It is only compared with the named one.
-    const made = id === undefined ? undefined : await releaseIdOf(own).catch(() => undefined)
-    if (id === undefined || id === made || (isRestoring && (await isLost(id, nodes, own)))) {
-      const built = await buildRelease(own)
-      const size = `${(built.sizeBytes / 2 ** 20).toFixed(0)} MiB${built.cached ? ', as before' : ''}`
-      said.push(`${built.id} for ${architecture}, ${size}`)
-      chosen.push([await planningHere(built), nodes])
-    } else {
-      said.push(`${id}, as named in cluster.yaml`)
-      if (made !== undefined)
-        report(`this checkout builds release ${made}. To use it: npm run provision -- upgrade`)
-      chosen.push([await namedRelease(id, nodes, own), nodes])
+    const ids = await releasesMeant(all, file, verb, own)
+    // A checkout without installed packages cannot compute its release id. It is only compared with the other ones.
+    const made = ids.some(Boolean) ? await releaseIdOf(own).catch(() => undefined) : undefined
+    for (const [id, nodes] of Map.groupBy(all, (_, index) => ids[index])) {
+      if (id === undefined || id === made || (isRestoring && (await isLost(id, nodes, own)))) {
+        const built = await buildRelease(own)
+        const size = `${(built.sizeBytes / 2 ** 20).toFixed(0)} MiB${built.cached ? ', as before' : ''}`
+        said.push(`${built.id} for ${architecture}, ${size}`)
+        chosen.push([await planningHere(built), nodes])
+      } else {
+        said.push(`${id}, ${file.release === undefined ? 'which the nodes use' : 'as named in cluster.yaml'}`)
+        if (made !== undefined)
+          report(`this checkout builds release ${made}. To use it: npm run provision -- upgrade`)
+        chosen.push([await namedRelease(id, nodes, own), nodes])
+      }
     }
   }
   result(said.join('; '))
   return chosen
+}
+
+/** Returns a release id for each of these nodes, which have one architecture. Undefined stands for the checkout's release. */
+async function releasesMeant(
+  nodes: readonly Node[],
+  file: ClusterFile,
+  verb: string | undefined,
+  options: ReleaseOptions,
+): Promise<readonly (string | undefined)[]> {
+  if (keepsReleases(verb, file)) return keptReleases(nodes, options)
+  const id =
+    verb === 'upgrade' || file.release === undefined
+      ? undefined
+      : releaseMeant(file.release, await Promise.all(nodes.map(usedBy)))
+  return nodes.map(() => id)
+}
+
+/** A machine without quorum data is new or lost. It gets the release of the others, whatever it has. */
+async function keptReleases(
+  nodes: readonly Node[],
+  options: ReleaseOptions,
+): Promise<readonly (string | undefined)[]> {
+  const members = await Promise.all(
+    nodes.map(async (node) => ((await hasMemberData(node)) ? usedBy(node) : undefined)),
+  )
+  const id = releaseToJoin(members.filter((used) => used !== undefined))
+  if (id !== undefined && (await canCopy(id, nodes, options)))
+    return members.map((used) => used?.current ?? id)
+  const why =
+    id === undefined
+      ? `no other node is an ${options.architecture} machine`
+      : `release ${id} is damaged or too old to copy`
+  options.report(`!! ${why}, so this run uses the release of this checkout`)
+  return nodes.map(() => undefined)
 }
 
 /** Do not write into a package that npm installed. Its releases are built beside cluster.yaml. */

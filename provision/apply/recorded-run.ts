@@ -34,7 +34,7 @@ import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { usedBy } from '../steps/kept-host.ts'
 import type { ReleasedHost } from '../steps/services.ts'
-import { plannedHosts, ROOT, type HostsOptions } from './planned-hosts.ts'
+import { keepsReleases, plannedHosts, ROOT, type HostsOptions } from './planned-hosts.ts'
 import type { RollOptions } from './roll.ts'
 import { rollOptions, type ChangingOptions } from './with-hosts.ts'
 import { keepSecretsInBucket } from '../steps/bucket-secrets.ts'
@@ -162,12 +162,12 @@ export class RecordedRun {
       hosts.map(async (host) => ({ ...(await usedBy(host)), planned: host.release.id })),
     )
     const isUpgrade = this.#verb === 'upgrade'
-    if (
-      this.#file.release !== undefined &&
-      !isUpgrade &&
-      changes.some(({ current }) => current !== undefined)
-    )
-      return { back: stepBack(changes, this.record, undefined), undone: [] }
+    const isKept =
+      keepsReleases(this.#verb, this.#file) && changes.some(({ planned, current }) => planned === current)
+    const isNamed =
+      this.#file.release !== undefined && !isUpgrade && changes.some(({ current }) => current !== undefined)
+    // The checkout has not made such a release, and learns nothing about the last upgrade from it.
+    if (isKept || isNamed) return { back: stepBack(changes, this.record, undefined), undone: [] }
     const kit = await OwnKit.in(this.#options.root ?? ROOT)
     const unknown = changes.filter(
       ({ planned, current }) => planned !== current || !this.record.kits[planned],
@@ -194,12 +194,7 @@ export class RecordedRun {
   /** Like `plannedHosts`, but refuses a checkout whose cluster.yaml or release is behind the cluster, or less safe. */
   async plannedHosts(nodes: readonly Node[], target: HostsTarget): Promise<readonly ReleasedHost[]> {
     await this.refuseStaleFile()
-    const hosts = await plannedHosts(
-      nodes,
-      target,
-      this.#options,
-      this.#verb === 'upgrade' ? 'upgrade' : undefined,
-    )
+    const hosts = await plannedHosts(nodes, target, this.#options, this.#verb)
     await this.refuseStaleRelease(hosts)
     await refuseWeakening(hosts, this.#verb, ONLY_FILES.includes(this.#verb) ? {} : wholeFile(this.#file))
     return hosts

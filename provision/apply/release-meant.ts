@@ -1,7 +1,7 @@
 /**
  * Finds the release that cluster.yaml sets for the hosts (docs/design/provisioning.md). `release: 3f2a9c1d5e6b7a80`
- * names it. `release:` without a value means the release that the hosts use. Without the key, hosts get the release of
- * the checkout that runs.
+ * names it. `release:` without a value means the release that the hosts use. Without the key, `apply` installs the release
+ * of the checkout that runs, and the verbs that add, remove or replace a node keep the release in use.
  */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -35,6 +35,15 @@ export function releaseMeant(named: string | null, hosts: readonly HostReleases[
     `cluster.yaml names release ${named}, but ${ahead.name} was upgraded from it to ${ahead.current}. Nothing was changed. Get the newer ` +
       `cluster.yaml from the person who upgraded, or write "release: ${ahead.current}" into this one. To roll back: npm run provision -- rollback`,
   )
+}
+
+/**
+ * Returns the release for a machine that joins these nodes: of the releases in use, the one that most nodes have used.
+ * After an upgrade that stopped, that is the earlier one.
+ */
+export function releaseToJoin(nodes: readonly HostReleases[]): string | undefined {
+  const users = (id: string): number => nodes.filter(({ history }) => history.includes(id)).length
+  return nodes.flatMap(({ current }) => current ?? []).toSorted((a, b) => users(b) - users(a))[0]
 }
 
 /**

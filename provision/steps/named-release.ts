@@ -108,6 +108,12 @@ export async function isLost(id: string, nodes: readonly Node[], options: Option
   return !(await foundOn(nodes, id)).some(isWhole) && !(await exists(archiveOf(id, options)))
 }
 
+/** True if the release can be brought to another machine, and can plan its settings there. */
+export async function canCopy(id: string, nodes: readonly Node[], options: Options): Promise<boolean> {
+  const plans = await Promise.all(nodes.map(({ host }) => filesOfRelease(host, id).has(PROGRAM)))
+  return plans.includes(true) && !(await isLost(id, nodes, options))
+}
+
 function foundOn(nodes: readonly Node[], id: string): Promise<FoundRelease[]> {
   return Promise.all(
     nodes.map(async ({ host }) => parseRelease((await host.run(lookAtRelease(HOME, id))).stdout)),

@@ -1,3 +1,4 @@
+import type { ReleasedHost } from '../../../provision/steps/services.ts'
 import { first, HOURS, record, REFUSAL, second, setUpDesks } from './desks.ts'
 
 beforeEach(setUpDesks)
@@ -19,4 +20,12 @@ test('a checkout that is behind is refused with the change, its author and the w
   second.push()
   await first.pull().apply()
   expect(await record()).toEqual(before)
+})
+
+test('a checkout that replaces a node with the release in use is still too old to apply its own', async () => {
+  await second.kit('r2', '0.2.0').apply()
+  await first.run('replace-node', undefined, async (run, nodes) => {
+    await run.refuseStaleRelease(nodes.map((node) => ({ ...node, release: { id: 'r2' } }) as ReleasedHost))
+  })
+  await expect(first.apply()).rejects.toThrow(REFUSAL)
 })

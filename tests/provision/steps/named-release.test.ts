@@ -1,21 +1,20 @@
 /** A release that another checkout made, used by a checkout that makes a different one. */
 import { execFileSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
-import { cp, mkdir, readFile, readdir, symlink, writeFile } from 'node:fs/promises'
+import { cp, readFile, readdir, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { writeArchive, type ArchiveEntry } from '../../../provision/release/archive.ts'
 import { namedRelease, type ChosenRelease } from '../../../provision/steps/named-release.ts'
 import { FEATURES_FILE, SIGNS } from '../../../provision/release/features.ts'
 import { SIGN_OF_TOPIC_KEYS } from '../../../provision/steps/kept-topic-keys.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../../../provision/commands/host-layout.ts'
 import { planNode, type ClusterSettings } from '../../../provision/plan/plan.ts'
 import type { Answer } from '../../../provision/on-host/plan-program.ts'
-import { archiveOf, idOfSums } from '../../../provision/release/release.ts'
+import { archiveOf } from '../../../provision/release/release.ts'
 import type { Node } from '../../../provision/hosts/node.ts'
 import { unitTemplates } from '../../../provision/plan/unit-templates.ts'
 import { ScriptedHost } from '../../support/scripted-host.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
+import { archived } from '../release/archived.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '../../..')
 const newPath = tempFolder()
@@ -48,23 +47,6 @@ function nodeThat(answers: Answers): Node & { readonly host: ScriptedHost } {
 
 const lacks = (): Node => nodeThat([[/VERIFIED/, 'r2 absent 1000']])
 const options = (cache: string) => ({ architecture: 'x64', cache, report: () => {} }) as const
-
-/** Writes the archive of a small release with these files, and returns its id. */
-async function archived(cache: string, files: Readonly<Record<string, string>>): Promise<string> {
-  const sums = new Map([['bin/etcd', '0'.repeat(64)]])
-  const entries = Object.entries(files).map(([name, content]): ArchiveEntry => {
-    sums.set(name, createHash('sha256').update(content).digest('hex'))
-    return { path: name, mode: 0o644, content: Buffer.from(content) }
-  })
-  const id = idOfSums(sums)
-  const list = [...sums].map(([name, sum]) => `${sum}  ${name}\n`).join('')
-  await mkdir(path.join(cache, 'releases'), { recursive: true })
-  await writeArchive(archiveOf(id, options(cache)), [
-    ...entries,
-    { path: 'SHA256SUMS', mode: 0o644, content: Buffer.from(list) },
-  ])
-  return id
-}
 
 const planOf = async ({ plan }: ChosenRelease, node: Node): Promise<unknown> =>
   (await plan([node], SETTINGS))[0]
