@@ -16,10 +16,8 @@ import { NOTHING_DUE, type CompanionsLook, type NodeChange } from '../steps/comp
 import { lookAtDefragmentation } from '../steps/defragmentation.ts'
 import { lookAtDevice } from '../steps/device.ts'
 import { addressesOf } from '../steps/addresses.ts'
-import { refuseMirroredTopics } from '../steps/kept-mirror.ts'
-import { refuseLostServices, servicesInUse } from '../steps/kept-services.ts'
-import { refuseTieredTopics } from '../steps/kept-tiering.ts'
-import { refuseEncryptedTopics } from '../steps/kept-topic-keys.ts'
+import { queuesInUse, refuseLostServices, servicesInUse } from '../steps/kept-services.ts'
+import { refuseLackedFeatures } from '../steps/needed-features.ts'
 import { lookAtHostCheck } from '../steps/host-check.ts'
 import { lookAtKernel } from '../steps/kernel.ts'
 import { checkKmsKeys, lookAtKeyServices } from '../steps/key-services.ts'
@@ -42,7 +40,6 @@ import type { Node } from '../hosts/node.ts'
 import { UNITS, lookAtUnits, startedSettings, unitStates, type UnitStates } from '../steps/units.ts'
 import { lookAtUser } from '../steps/user.ts'
 import { QUEUES_FEATURE } from '../release/features.ts'
-import { queuesInUse } from '../steps/kept-queues.ts'
 import { copiedOn, lookAtUsers, queuesOn, type UsersLook } from '../steps/users.ts'
 import { lookAtBucket, lookAtBucketFiles } from '../steps/bucket.ts'
 import { COMPANIONS, COMPANION_NAMES, type CompanionName } from '../cluster-file/companions/list.ts'
@@ -113,13 +110,12 @@ export async function lookAtCluster(
     ...hosts.map((host) => lookAtHost(host, file, options)),
   ])
   for (const host of hosts) {
-    const { id, lacksTopicKeys, lacksTiering, lacks = [] } = host.release
-    if (lacksTopicKeys) refuseEncryptedTopics(id, view?.image)
-    if (lacksTiering) refuseTieredTopics(id, view?.image, await tieredOn(hosts))
-    if (lacks.includes('mirror')) refuseMirroredTopics(id, view?.image)
+    const { id, lacks = [] } = host.release
+    const tieredOnDisks = lacks.includes('tiering') ? await tieredOn(hosts) : []
+    refuseLackedFeatures(id, lacks, { image: view?.image, tieredOnDisks })
     const lacked = COMPANIONS.filter(({ name }) => lacks.includes(name) && host.companions?.[name])
-    const queues = lacks.includes(QUEUES_FEATURE) ? (await queuesInUse([host], id, file)).lost : []
-    refuseLostServices(id, [...(await servicesInUse([host], lacked)), ...queues])
+    const queues = lacks.includes(QUEUES_FEATURE) ? await queuesInUse([host], file) : []
+    refuseLostServices(id, [...(await servicesInUse([host], lacked)), ...(queues ?? [])])
   }
   const due = looks.flatMap(({ changes }) => changes.map(({ pending }) => pending))
   const unnamedKeys = checkKmsKeys(file, view, due)

@@ -1,7 +1,7 @@
 /** Finds what a rollback would do. It changes nothing: the preview ends here. */
 import { ISSUERS_SETTING } from '../../broker/security/sasl/issuers.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
-import { COMPANIONS, COMPANION_NAMES } from '../cluster-file/companions/list.ts'
+import { COMPANIONS } from '../cluster-file/companions/list.ts'
 import { addedMetricsPort } from '../cluster-file/console.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'
@@ -15,7 +15,7 @@ import { maskValue } from '../operator/secrets.ts'
 import type { Pending } from '../plan/difference.ts'
 import { differingKeys } from '../plan/settings-in-effect.ts'
 import { risksFrom, withOverrides, type Risk, type Settings, type Weakening } from '../plan/weakening.ts'
-import { lackedBy, QUEUES_FEATURE } from '../release/features.ts'
+import { FEATURES, lackedBy, QUEUES_FEATURE } from '../release/features.ts'
 import type { Release } from '../release/release.ts'
 import { isHalfWay, rollbackTarget, type HostReleases } from '../release/rollback-target.ts'
 import { addressesOf } from '../steps/addresses.ts'
@@ -23,14 +23,10 @@ import { noBackupText } from '../steps/bucket.ts'
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
 import { hasKept, keptHost, usedBy } from '../steps/kept-host.ts'
 import { filesOfRelease } from '../steps/files.ts'
-import { refuseMirroredTopics } from '../steps/kept-mirror.ts'
 import { refuseStrandedReplicas } from '../steps/kept-processes.ts'
-import { NO_QUEUES, queuesInUse } from '../steps/kept-queues.ts'
-import { lostServicesText, servicesInUse, type Service } from '../steps/kept-services.ts'
+import { lostServicesText, queuesInUse, servicesInUse, type Service } from '../steps/kept-services.ts'
 import { ignoredKeys, keysKnownTo } from '../steps/kept-settings.ts'
-import { lacksSignOn } from '../steps/kept-sign-on.ts'
-import { refuseUnknownTiering } from '../steps/kept-tiering.ts'
-import { refuseUnknownTopicKeys } from '../steps/kept-topic-keys.ts'
+import { refuseLackedFeatures } from '../steps/needed-features.ts'
 import { lookAtRelease, switchTo } from '../steps/release.ts'
 import { lookAtServices, type PlannedHost } from '../steps/services.ts'
 import { lookAtServiceSettings } from '../steps/settings.ts'
@@ -115,30 +111,30 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
         ]),
   ]
   await refuseStrandedReplicas(holder, release, places, view?.image)
-  await refuseUnknownTopicKeys(holder, release, view?.image)
-  await refuseUnknownTiering(holder, release, view?.image, await tieredOn(nodes))
-  const lacks = await lackedBy(filesOfRelease(holder.host, release), [
-    ...COMPANION_NAMES,
-    'sign-on',
-    'proxy',
-    QUEUES_FEATURE,
-  ])
-  if (lacks.includes('sign-on') && present.some((settings) => settings.has(ISSUERS_SETTING)))
-    throw lacksSignOn(release)
+  const lacks = await lackedBy(filesOfRelease(holder.host, release), FEATURES)
+  refuseLackedFeatures(release, lacks, {
+    image: view?.image,
+    tieredOnDisks: await tieredOn(nodes),
+    hasIssuers: present.some((settings) => settings.has(ISSUERS_SETTING)),
+  })
   if (lacks.includes('proxy') && file?.proxy !== undefined)
     remarks.push(`release ${release} does not use the proxy, so alerts and logins with oauth may fail`)
-  const queues = lacks.includes(QUEUES_FEATURE) ? await queuesInUse(nodes, release, file) : NO_QUEUES
+  const queues = lacks.includes(QUEUES_FEATURE) ? await queuesInUse(nodes, file) : []
   const lacked = COMPANIONS.filter(({ name }) => lacks.includes(name))
-  const lostServices = [...(await servicesInUse(nodes, lacked)), ...queues.lost]
+  const lostServices = [...(await servicesInUse(nodes, lacked)), ...(queues ?? [])]
   if (lostServices.length > 0) remarks.push(lostServicesText(release, lostServices))
-  remarks.push(...queues.remarks)
-  if (lacks.includes('mirror')) {
-    refuseMirroredTopics(release, view?.image)
-    if (file?.mirror !== undefined && view?.image === undefined)
-      remarks.push(
-        `release ${release} has no mirror, and the quorum does not say which topics are mirrored. Their copy stops, and clients can write to them. Keep writers away until the next upgrade`,
-      )
-  }
+  if (queues === undefined)
+    remarks.push(
+      `release ${release} has no share groups, and the brokers do not say whether any exist. Their workers would get no jobs until the next upgrade`,
+    )
+  else if (queues.length > 0)
+    remarks.push(
+      'the queues keep their jobs and their settings until the next upgrade, but retention goes on deleting old jobs',
+    )
+  if (lacks.includes('mirror') && file?.mirror !== undefined && view?.image === undefined)
+    remarks.push(
+      `release ${release} has no mirror, and the quorum does not say which topics are mirrored. Their copy stops, and clients can write to them. Keep writers away until the next upgrade`,
+    )
   const look = await differences(hosts, used, release, view, sending)
   const weakened = weakeningsOf(hosts, look)
   refuseLessSafe(release, weakened)

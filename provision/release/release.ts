@@ -47,10 +47,6 @@ export interface Release {
   readonly etcdVersion?: string | undefined
   /** The features of this kit's release that an earlier release does not have. */
   readonly lacks?: readonly string[]
-  /** Set for an earlier release that does not know `encryption.key`. */
-  readonly lacksTopicKeys?: true
-  /** Set for an earlier release without tiered storage. */
-  readonly lacksTiering?: true
 }
 
 export interface BuiltRelease extends Release {

@@ -24,7 +24,7 @@ import { archiveOf, idOfSums, parseSums, type Release, type ReleaseOptions } fro
 import type { Node } from '../hosts/node.ts'
 import { FEATURES, lackedBy, type ReleaseFiles } from '../release/features.ts'
 import { ignoredKeys, keysIn, keysKnownTo, refusedKeys, type KnownKeys } from './kept-settings.ts'
-import { lacksSignOn } from './kept-sign-on.ts'
+import { refuseLackedFeatures } from './needed-features.ts'
 import { isList } from '../cluster-file/oauth.ts'
 import type { Settings } from '../plan/weakening.ts'
 
@@ -63,16 +63,9 @@ export async function namedRelease(
     ? whileUnpacked(archive.file, id, (folder) => lackedBy(filesIn(folder), FEATURES))
     : lackedBy(filesOfRelease(first.host, id), FEATURES))
   return {
-    release: {
-      id,
-      architecture: options.architecture,
-      ...archive,
-      lacks,
-      ...(lacks.includes('topic-keys') && { lacksTopicKeys: true }),
-      ...(lacks.includes('tiering') && { lacksTiering: true }),
-    },
+    release: { id, architecture: options.architecture, ...archive, lacks },
     async plan(those, settings) {
-      if (isList(settings.security?.oauth) && lacks.includes('sign-on')) throw lacksSignOn(id)
+      refuseLackedFeatures(id, lacks, { hasIssuers: isList(settings.security?.oauth) })
       const answer = await ask(settings)
       const isSecure = answer?.every((texts) => plannedMode(texts) !== 'none') === true
       if (settings.security !== undefined && !isSecure) throw lacksSecurity(id)

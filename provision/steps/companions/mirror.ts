@@ -17,7 +17,7 @@ import type { Pending } from '../../plan/difference.ts'
 import { readSource, sourceFileOf, sourceSecretName } from '../../secrets/mirror-source.ts'
 import { keepInFolder, parseSecrets, secretsInFolder } from '../../secrets/service-secrets.ts'
 import { on, desiredTrust } from '../companion.ts'
-import { refuseMirrorRemoval } from '../kept-mirror.ts'
+import { refuseMirrorRemoval } from '../needed-features.ts'
 import type { CompanionFile, Installer, Place, Wanted } from './installer.ts'
 
 interface WantedMirror extends Wanted<DesiredMirror> {

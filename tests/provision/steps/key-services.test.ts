@@ -10,7 +10,7 @@ import { lookForReadable, runOnce } from '../../../provision/commands/key-servic
 import type { Command } from '../../../provision/commands/shell.ts'
 import type { Pending } from '../../../provision/plan/difference.ts'
 import { HostError, type RunOptions } from '../../../provision/ssh/host.ts'
-import { SIGN_OF_TOPIC_KEYS } from '../../../provision/steps/kept-topic-keys.ts'
+import { SIGNS } from '../../../provision/release/features.ts'
 import { AWS_LOGIN_SERVICE, AWS_LOGIN_TIMER, checkKmsKeys } from '../../../provision/steps/key-services.ts'
 import { same, valuesOf } from '../../support/machine-in-memory.ts'
 import { NODES, provisioned, ProvisioningTrial } from '../../support/provisioning-trial.ts'
@@ -116,7 +116,7 @@ test('a rollback keeps the login that brokers have got since the upgrade', async
   const trial = await provisioned()
   await trial.upgrade({ releaseId: 'r2' })
   await trial.apply({ releaseId: 'r2', settings: OWN_LOGIN })
-  for (const { entries } of trial.machines) entries.set(`${HOME}/releases/r1/${SIGN_OF_TOPIC_KEYS}`, FILE)
+  for (const { entries } of trial.machines) entries.set(`${HOME}/releases/r1/${SIGNS['topic-keys']}`, FILE)
   await trial.rollBack()
   const { current, entries } = trial.machine(1)
   expect(current).toBe('r1')

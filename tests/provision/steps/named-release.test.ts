@@ -5,7 +5,6 @@ import path from 'node:path'
 
 import { namedRelease, type ChosenRelease } from '../../../provision/steps/named-release.ts'
 import { FEATURES_FILE, SIGNS } from '../../../provision/release/features.ts'
-import { SIGN_OF_TOPIC_KEYS } from '../../../provision/steps/kept-topic-keys.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../../../provision/commands/host-layout.ts'
 import { planNode, type ClusterSettings } from '../../../provision/plan/plan.ts'
 import type { Answer } from '../../../provision/on-host/plan-program.ts'
@@ -94,10 +93,11 @@ test('a release that no host has is taken from the archive on this machine', asy
 
 test('a release says whether it lacks topic keys', async () => {
   const cache = newPath('ours')
-  const lacksKeys = async (file: string): Promise<true | undefined> =>
-    (await namedRelease(await archived(cache, { [file]: '' }), [lacks()], options(cache))).release
-      .lacksTopicKeys
-  expect([await lacksKeys('broker/main.ts'), await lacksKeys(SIGN_OF_TOPIC_KEYS)]).toEqual([true, undefined])
+  const lacksKeys = async (file: string): Promise<boolean> =>
+    (
+      await namedRelease(await archived(cache, { [file]: '' }), [lacks()], options(cache))
+    ).release.lacks!.includes('topic-keys')
+  expect([await lacksKeys('broker/main.ts'), await lacksKeys(SIGNS['topic-keys'])]).toEqual([true, false])
 })
 
 test('a release that exists nowhere is refused, with the command to type', async () => {
