@@ -3445,7 +3445,7 @@ var Connection = class {
         if (error || this.#failure) reject(this.#failure ?? this.#lost(error.message));
         else resolve();
       });
-      const timer = this.#timer(timeoutMs, `took no ${api.name} for ${timeoutMs} ms`);
+      const timer = this.#timer(timeoutMs, `did not accept ${api.name} within ${timeoutMs} ms`);
     });
   }
   /** Requests that are under way fail with `reason`. */

@@ -80,7 +80,7 @@ function demands(settings: TypeSettings): Demand[] {
   const all: (Demand | false)[] = [
     {
       condition: Op.gte(Fn.lengthOf(known), 1),
-      why: `has a processor that is neither ${ARCHITECTURES.join(' nor ')}`,
+      why: `has a CPU that is neither ${ARCHITECTURES.join(' nor ')}`,
     },
     {
       // If volumes are not NVMe devices, the host cannot tell which device is which volume.

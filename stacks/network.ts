@@ -95,7 +95,7 @@ export class Network extends Construct {
             postcondition: [
               {
                 condition: Op.eq(TerraformSelf.getString('vpc_id'), first.vpcId),
-                errorMessage: `aws.subnetIds: ${id} is in another VPC than ${firstId}`,
+                errorMessage: `aws.subnetIds: ${id} is not in the same VPC as ${firstId}`,
               },
             ],
           },

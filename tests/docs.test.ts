@@ -125,3 +125,22 @@ test('the pages and the messages name only commands and flags that exist', () =>
   )
   expect(wrong).toEqual([])
 })
+
+test('messages avoid phrases that are not English', () => {
+  const phrases = [
+    /(?<![tT]here) is no (?!longer)/, // is not a valid …
+    / is none of /, // is not one of
+    /\b(?:be|not|or) a text\b/, // a string
+    /\banother \w+ than\b/, // a different … from
+  ]
+  const folders =
+    'broker,cli,client,common,connect,console,container,diagnosis,mirror,provision,schemas,stacks,streams,testing'
+  const found = globSync(`{${folders}}/**/*.{ts,tsx}`, { cwd: ROOT }).flatMap((file) =>
+    readFileSync(path.join(ROOT, file), 'utf8')
+      .split('\n')
+      .map((line) => line.replace(/(?:^\s*\*|\/\*|(?:^|\s)\/\/).*/, ''))
+      .filter((code) => phrases.some((phrase) => phrase.test(code)))
+      .map((code) => `${file}: ${code.trim()}`),
+  )
+  expect(found).toEqual([])
+})

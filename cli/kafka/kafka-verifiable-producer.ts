@@ -23,7 +23,7 @@ const OPTIONS = {
   },
   throughput: {
     value: 'RATE',
-    help: 'The maximum number of records per second. Default: -1, which is no limit.',
+    help: 'The maximum number of records per second. Default: -1, which means no limit.',
   },
   acks: {
     value: '-1|0|1',

@@ -60,7 +60,7 @@ export function alertCalls(alerter: Alerter, context: Context): Handler[] {
         if (silences().length >= MAX_SILENCES || alerter.ledger().silences.length >= MAX_KEPT_SILENCES)
           throw new Refusal(
             'invalid',
-            `There are too many silences: ${silences().length} are active. End one, or wait until one runs out.`,
+            `There are too many silences: ${silences().length} are active. End one, or wait until one expires.`,
           )
         visit.audit({ target: `silence ${silence.id}`, after: silence })
         await keep(silence, false)

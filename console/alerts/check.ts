@@ -38,7 +38,7 @@ function errorsAt(entry: readonly string[], flaws: Iterable<Flaw>): SettingsErro
 
 function* channelFlaws(name: string, channel: ChannelSettings): Generator<Flaw> {
   const { kind, secret, severity, url, from, to } = channel
-  if (!NAME.test(name)) yield ['', `has a wrong name. A name has ${NAME_HAS}.`]
+  if (!NAME.test(name)) yield ['', `has an invalid name. A name has ${NAME_HAS}.`]
   if (!CHANNEL_KINDS.includes(kind)) {
     yield ['kind', `is ${shown(kind)}. ${choices(kind, CHANNEL_KINDS)}`]
     return

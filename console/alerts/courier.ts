@@ -111,7 +111,7 @@ export class Courier {
         about: this.name,
         problem: `the ${this.#settings.kind} channel ${this.name} fails`,
         cause: this.error,
-        why: 'alerts do not arrive there. They are tried again until 24 hours after their end.',
+        why: 'alerts do not arrive there. They are retried until 24 hours after their end.',
         ...(isOnHosts
           ? run(asTyped(`npm run provision -- alert-test ${this.name}`))
           : say('fix the channel, and test it in the web UI')),

@@ -62,7 +62,7 @@ export class KeptFile {
       this.#isFailing = false
     } catch (error) {
       if (!this.#isFailing)
-        this.#logger.warn({ err: error, file: this.#file }, 'cannot write a file; alerts go on without it')
+        this.#logger.warn({ err: error, file: this.#file }, 'cannot write a file; alerts continue without it')
       this.#isFailing = true
       if (!this.#isClosed) this.#cancelRetry = this.#clock.after(WRITE_AGAIN_MS, () => void this.#queue())
     }
@@ -82,7 +82,7 @@ export async function readLedger(file: string, clock: Clock, logger: Logger): Pr
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
       logger.warn(
         { err: error, file },
-        'cannot read the earlier alerts; going on with what the other consoles know',
+        'cannot read the earlier alerts; continuing with what the other consoles know',
       )
     return EMPTY_LEDGER
   }

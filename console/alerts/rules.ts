@@ -136,7 +136,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     name: 'state-nearly-full',
-    summary: 'A broker has nearly too many ids, groups or segments',
+    summary: 'A broker is near its limit of ids, groups or segments',
     kinds: ['state-nearly-full'],
     after: '30s',
     hasNoNode: true,
@@ -234,7 +234,7 @@ export const RULES: readonly Rule[] = [
   { name: 'disk-offline', summary: 'A log directory is offline', kinds: ['disk-failing'], after: '0s' },
   {
     name: 'disk-stalled',
-    summary: 'A disk took no writes for seconds',
+    summary: 'A disk completed no writes for several seconds',
     kinds: ['disk-stalled'],
     after: '0s',
     needsHosts: true,
@@ -318,7 +318,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     name: 'worker-down',
-    summary: "A node's worker of Connect is not ready",
+    summary: "A node's Connect worker is not ready",
     kinds: ['worker-down'],
     after: '1m',
     planned: 'node',
@@ -346,7 +346,7 @@ export const RULES: readonly Rule[] = [
       ['connector-drift', 'A copy may differ from its source'],
       ['connector-stalled', 'A task of a connector makes no progress'],
       ['connector-bad-records', 'A connector leaves out bad records'],
-      ['connector-retains-log', "A connector's slot holds much WAL"],
+      ['connector-retains-log', "A connector's slot retains a lot of WAL"],
     ] as const
   ).map(
     ([name, summary]) =>
@@ -439,7 +439,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     name: 'channel-failing',
-    summary: 'A channel does not take alerts',
+    summary: 'A channel does not accept alerts',
     kinds: ['channel-failing'],
     after: '1m',
     hasNoNode: true,

@@ -74,7 +74,7 @@ function ruleState(rule: Rule, { alerts, place }: ConsoleSettings): RuleState {
     enabled: alerts.rules[rule.name]?.enabled ?? true,
     leftOut:
       rule.needsHosts === true && place !== 'hosts'
-        ? "Only a console on one of brokerkit's hosts has the facts for this rule."
+        ? "Only a console on one of brokerkit's hosts has the data for this rule."
         : null,
   }
 }

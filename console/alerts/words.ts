@@ -89,7 +89,7 @@ function* timeLines({
     yield `It was detected at ${timeText(sinceMs)}, and was resolved after ${spanText(endedMs - sinceMs)}.`
   else yield 'The settings now leave this alert out. The problem may still be there.'
   if (isFlapping && news === 'begun')
-    yield `It comes and goes. The alert stays open until the problem has been away for ${spanText(FLAPPING_MS)}.`
+    yield `It comes and goes. The alert stays open until the problem has been gone for ${spanText(FLAPPING_MS)}.`
   if (nowMs - toldMs > LATE_MS)
     yield `This message is ${spanText(nowMs - toldMs)} late, because it could not be delivered earlier.`
 }

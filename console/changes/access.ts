@@ -163,7 +163,7 @@ export function accessHandlers({ settings }: Context): Handler[] {
       if (!isDeepStrictEqual({ ...now?.values }, { ...before }))
         throw new Refusal(
           'changed',
-          `${holderText(holder)} has other limits than the web UI showed. Nothing was changed. Edit its quota in the list.`,
+          `${holderText(holder)} has different limits from those that the web UI showed. Nothing was changed. Edit its quota in the list.`,
         )
       const changed = QUOTA_KEYS.filter((key) => before[key] !== after[key])
       if (changed.length === 0) throw new Refusal('invalid', 'No limit differs. Change one first.')

@@ -42,7 +42,7 @@ export function checkOrigin({ web }: ConsoleSettings, { headers, method }: Incom
         (from !== null &&
           (from.host === host || (from.hostname !== web.host && namesOf(web).includes(from.hostname))))
       : site === 'same-origin' || site === 'none'
-  if (!isOwn) throw new Refusal('forbidden', 'The console takes calls only from its own web UI.')
+  if (!isOwn) throw new Refusal('forbidden', 'The console accepts calls only from its own web UI.')
   // No form can send this type, and a script of another origin must ask first.
   if (method === 'POST' && !/^application\/json\s*(;|$)/i.test(headers['content-type'] ?? ''))
     throw new Refusal('invalid', 'A call needs the header Content-Type: application/json.')
@@ -50,11 +50,11 @@ export function checkOrigin({ web }: ConsoleSettings, { headers, method }: Incom
 
 export async function readJson(request: IncomingMessage, mostBytes: number): Promise<unknown> {
   const tooLong = (): Refusal =>
-    new Refusal('invalid', `The input is too long. This call takes ${mostBytes} bytes at most.`)
+    new Refusal('invalid', `The input is too long. This call accepts ${mostBytes} bytes at most.`)
   if (Number(request.headers['content-length']) > mostBytes) throw tooLong()
   const body = await readBody(request.iterator({ destroyOnReturn: false }), mostBytes).catch(
     (error: unknown) => {
-      throw error instanceof TooLongError ? tooLong() : new Refusal('invalid', 'The request broke off.')
+      throw error instanceof TooLongError ? tooLong() : new Refusal('invalid', 'The request was interrupted.')
     },
   )
   return parseJson(body.toString())

@@ -4,7 +4,7 @@ import type { Ajv, ErrorObject, SchemaObject } from 'ajv'
 import { Refusal } from './handler.ts'
 
 const TYPES: Readonly<Record<string, string>> = {
-  string: 'a text',
+  string: 'a string',
   integer: 'a whole number',
   number: 'a number',
   boolean: 'true or false',

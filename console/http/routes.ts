@@ -79,7 +79,7 @@ export function pageRoutes(context: Context, offer: Offer): RequestListener {
     if (visitor === undefined || !(await sightOf(visitor)).isWhole)
       throw new Refusal(
         'forbidden',
-        'These metrics name all topics and groups, so they need a visitor who sees all.',
+        'These metrics name all topics and groups, so they need a user who may see all of them.',
       )
     return sent(sendText(outgoing, METRICS_TYPE, offer.metrics()))
   })

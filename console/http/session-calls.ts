@@ -38,7 +38,10 @@ export function sessionCalls(
       run(input: Credentials, { address, visitor, response }) {
         if ('link' in input) return sessions.logInByLink(input.link)
         if (!(response.req.socket as TLSSocket).encrypted && !isLoopback(address))
-          throw new Refusal('forbidden', 'This console has no TLS, so it takes no password from the network.')
+          throw new Refusal(
+            'forbidden',
+            'This console has no TLS, so it accepts no password from the network.',
+          )
         return sessions.logIn(input.user, input.password, address, visitor)
       },
     },
@@ -54,7 +57,7 @@ export function sessionCalls(
       run({ allow }: { allow: boolean }, { visitor }) {
         if (visitor === undefined) throw new Refusal('login', 'Log in first.')
         if (allow && !sessionOf(context, visitor).rights.some((right) => RIGHTS[right].changes))
-          throw new Refusal('forbidden', `${visitor.ticket.who} may change nothing on this console.`)
+          throw new Refusal('forbidden', `${visitor.ticket.who} may not change anything in this web UI.`)
         return { ...visitor.ticket, changesUntilMs: allow ? context.clock.now() + CHANGES_MS : 0 }
       },
     },

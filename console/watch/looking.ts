@@ -41,7 +41,7 @@ export function whenDue(
       lastError = undefined
     } catch (error) {
       if (lastError === undefined)
-        logger.warn({ err: error }, `${look.what} cannot be read, so the findings say less`)
+        logger.warn({ err: error }, `${look.what} cannot be read, so the findings have less detail`)
       triedMs = Math.min(triedMs, nowMs)
       lastError = errorLine(error)
     }

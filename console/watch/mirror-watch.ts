@@ -17,7 +17,7 @@ const EVERY_MS = 3_000
 const SILENT: Problem = {
   kind: 'mirror-stopped',
   about: 'silent',
-  text: 'the mirror does not tell its status',
+  text: 'the mirror does not report its status',
 }
 
 export class MirrorWatch implements Check {

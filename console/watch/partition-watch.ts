@@ -136,7 +136,7 @@ export class PartitionWatch {
           node,
           text: `node ${id} has lost the leadership of ${counted(lost.count, 'partition')}`,
           ...(awayMs === atMs && {
-            cause: `node ${id} is away.`,
+            cause: `node ${id} is unavailable.`,
             why: 'other brokers lead these partitions now. Clients find them by themselves.',
           }),
         },

@@ -129,7 +129,7 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
     )
   else if (queues.length > 0)
     remarks.push(
-      'the queues keep their jobs and their settings until the next upgrade, but retention goes on deleting old jobs',
+      'the queues keep their jobs and their settings until the next upgrade, but retention keeps deleting old jobs',
     )
   if (lacks.includes('mirror') && file?.mirror !== undefined && view?.image === undefined)
     remarks.push(

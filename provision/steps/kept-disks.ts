@@ -60,7 +60,7 @@ export function refuseOtherDisks(release: string, plans: readonly NodePlan[]): v
 function lacksDisks(release: string, node: number): ProvisionError {
   return new ProvisionError(
     [
-      `release ${release} knows only one data disk on a node, but node ${node} has several (dataDevices). Nothing was changed.`,
+      `release ${release} supports only one data disk on a node, but node ${node} has several (dataDevices). Nothing was changed.`,
       'To use several disks, use the release of this checkout: npm run provision -- upgrade',
       `To roll back to that release, first remove the extra disks: ${DISKS_PAGE}`,
     ].join('\n'),

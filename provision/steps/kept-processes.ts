@@ -66,7 +66,7 @@ export function lacksProcesses(release: string): ProvisionError {
   return new ProvisionError(
     [
       `release ${release} cannot run several brokers on a node (${PROCESSES}). Nothing was changed.`,
-      'To roll back to that release, first run this with the present one: npm run provision -- set-brokers 1',
+      'To roll back to that release, first run this with the current one: npm run provision -- set-brokers 1',
       'To run several brokers, use the release of this checkout: npm run provision -- upgrade',
     ].join('\n'),
   )

@@ -20,7 +20,7 @@ const END_THE_COPY = [
 /** By the names of release/features.ts. `usedBy` completes `problem`, and is empty if nothing needs the feature. */
 const REFUSALS: Record<string, { problem: string; usedBy: (usage: Usage) => string; advice: string[] }> = {
   'topic-keys': {
-    problem: 'knows no topic keys, but these topics have encryption.key:',
+    problem: 'does not support topic keys, but these topics have encryption.key:',
     usedBy: ({ image }) => listed(topicsWith('encryption.key', image), 3),
     advice: [
       'That release cannot read encrypted records, and would store new records in plaintext.',

@@ -111,7 +111,7 @@ test('a call refuses GET, text that is not JSON, and a body that is too long', a
   expect((await ask('api/session.log-in', JSON_TYPE, '{"user":')).text).toContain('not JSON')
   expect((await ask('api/session.log-in', JSON_TYPE, 'null')).status).toBe(400)
   expect((await ask('api/session.log-in', JSON_TYPE, ' '.repeat(1e6))).text).toContain(
-    'takes 16384 bytes at most',
+    'accepts 16384 bytes at most',
   )
   expect(web.log.filter(({ msg }) => msg === 'call failed')).toEqual([])
 })
@@ -123,7 +123,7 @@ test.each([{ 'content-length': '20000000' }, {}])(
     const sent = request(new URL('api/session.log-in', web.url), { method: 'POST', headers, agent: false })
     sent.write(' '.repeat('content-length' in length ? 1 : 20_000))
     const [response] = (await once(sent, 'response')) as [IncomingMessage]
-    expect(await text(response)).toContain('takes 16384 bytes at most')
+    expect(await text(response)).toContain('accepts 16384 bytes at most')
     sent.destroy()
   },
 )

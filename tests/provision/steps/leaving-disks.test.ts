@@ -204,7 +204,7 @@ describe('an earlier release', () => {
     put(unitFileOf(BROKER_UNIT), present.units[BROKER_UNIT])
     const back = (): ReturnType<typeof withPresentDisks> =>
       withPresentDisks(node, 'r0', kept, present.settings)
-    await expect(back()).rejects.toThrow('release r0 knows only one data disk')
+    await expect(back()).rejects.toThrow('release r0 supports only one data disk')
     put(`${HOME}/releases/r0/${SIGN_OF_DISKS}`, '')
     const { serverProperties, units } = await back()
     expect(logFoldersIn(parseProperties(serverProperties))).toEqual(logFoldersIn(present.settings))

@@ -13,7 +13,7 @@ test('a rollback is refused while a topic has a key, unless the earlier release 
     entries.set(`${KEYS_FOLDER}/main.key`, { kind: 'file', text, ...READABLE })
   const before = trial.state()
   await expect(trial.rollBack()).rejects.toThrow(
-    'release r1 knows no topic keys, but these topics have encryption.key: orders. Nothing was changed.',
+    'release r1 does not support topic keys, but these topics have encryption.key: orders. Nothing was changed.',
   )
   expect(trial.state()).toEqual(before)
   for (const { entries } of trial.machines)
@@ -28,7 +28,7 @@ test('a release without topic keys that cluster.yaml names is refused while a to
     .hosts({ releaseId: 'r0' })
     .map((host) => ({ ...host, release: { ...host.release, lacks: ['topic-keys'] } }))
   const before = trial.state()
-  await expect(trial.apply({}, false, hosts)).rejects.toThrow('release r0 knows no topic keys')
+  await expect(trial.apply({}, false, hosts)).rejects.toThrow('release r0 does not support topic keys')
   expect(trial.state()).toEqual(before)
 })
 
