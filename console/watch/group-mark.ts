@@ -2,6 +2,7 @@
 import type { Danger, Loss } from '../../diagnosis/group-loss-problems.ts'
 import { harmlessLag, MARKER_LAG } from '../../diagnosis/group-problems.ts'
 import type { OffsetSnapshot, PartitionSnapshot, TopicSnapshot } from '../snapshot/snapshot.ts'
+import { hasKnownAge, isBacklog, nextPartitionState, type Lag, type PartitionState } from './group-states.ts'
 
 /** The shares of a topic's retention at which a group gets into danger, and out of it. A job may go as far as it usually does. */
 const [DANGER, SAFE, LATEST_DANGER] = [0.75, 0.65, 0.95]
@@ -30,6 +31,7 @@ type Work = Readonly<Record<'lag' | 'end' | 'failedDeliveries', number>>
 export class Mark {
   readonly topic: string
   readonly partition: number
+  state: PartitionState = 'unconfirmed'
   committed: number | null
   /** Where its next record may be. Without a commit, this begins at the end that the partition had when the group got it. */
   #next: number
@@ -44,17 +46,11 @@ export class Mark {
   danger: Danger | null
   /** When the fields below were last read. */
   lookedMs = -Infinity
+  lag: Lag = { state: 'unknown' }
   isInLog = false
-  waiting = 0
-  /** The age of the oldest record that waits. Without `knowsAge`, it may be older. */
-  ageMs = 0
-  knowsAge = false
   member: string | null = null
-  /** It has read all up to an open transaction. */
-  isHeld = false
-  heldMs = -Infinity
-  /** Whether this console has seen the group commit here, or have nothing to read. */
-  wasSeenWell = false
+  /** When the lag was last `blocked`. */
+  blockedMs = -Infinity
   /** The number of records by which the last commit lowered the committed offset. */
   rewound = 0
   #caughtUpMs = -Infinity
@@ -77,6 +73,14 @@ export class Mark {
     return new Mark([topic, partition, committed, committed ?? end, stillSinceMs, 0, 0, null])
   }
 
+  get waiting(): number {
+    return isBacklog(this.lag) ? this.lag.records : 0
+  }
+
+  on(event: 'progress' | 'stale'): void {
+    this.state = nextPartitionState(this.state, event)
+  }
+
   stored(): StoredMark {
     return [
       this.topic,
@@ -91,10 +95,10 @@ export class Mark {
   }
 
   /** A consumer may still commit deleted records that it has fetched before. So only its jump into the log counts as a loss. */
-  move(committed: number, { start, end }: PartitionSnapshot, isStill: boolean): Move {
+  move(committed: number, { start, end }: PartitionSnapshot, isStalled: boolean): Move {
     const passed = committed - this.#next
     const hasJumped = this.deleted > 0 && passed >= this.deleted
-    const sure = hasJumped ? this.surelyMissed(isStill) : 0
+    const sure = hasJumped ? this.surelyMissed(isStalled) : 0
     const wasOvertaken = this.danger !== null && this.#next + MARKER_LAG < start! && committed >= start!
     const move = { sure, unsure: hasJumped || wasOvertaken ? passed - sure : 0, sinceMs: this.sinceMs }
     if (passed < 0 || this.committed === null) [this.#caughtUpMs, this.#leastShare] = [-Infinity, Infinity]
@@ -107,26 +111,26 @@ export class Mark {
   }
 
   /** A group that keeps its rhythm may have read the deleted records, and only not committed them yet. */
-  surelyMissed(isStill: boolean): number {
-    return isStill || this.danger !== null ? this.deleted : 0
+  surelyMissed(isStalled: boolean): number {
+    return isStalled || this.danger !== null ? this.deleted : 0
   }
 
   follow(offset: OffsetSnapshot, { start, end, stableEnd }: PartitionSnapshot, nowMs: number): void {
-    const { committed, lag, unreadable, startBefore, member, queue } = offset
+    const { committed, lag, unreadable, startBefore, member, queue, isOlder = false } = offset
     const harmless = harmlessLag(queue !== undefined, member)
     const work =
       queue && member !== null && lag !== null
         ? { lag, end: end!, failedDeliveries: queue.failedDeliveries }
         : undefined
-    if (work && this.#work && hasWorked(this.#work, work)) [this.sinceMs, this.wasSeenWell] = [null, true]
+    if (work && this.#work && hasWorked(this.#work, work)) {
+      this.sinceMs = null
+      this.on('progress')
+    }
     this.#work = work
     if (unreadable !== undefined && unreadable.from <= this.#next && unreadable.until > this.#next) {
       this.#next = unreadable.until
       this.sinceMs = null
     }
-    const waiting = (committed === null ? end! : Math.max(committed, start!) + (lag ?? 0)) - this.#next
-    this.waiting = waiting > harmless ? waiting : 0
-    this.sinceMs = this.waiting === 0 ? null : Math.min(this.sinceMs ?? nowMs, nowMs)
     if (startBefore !== undefined && committed !== null)
       this.deleted = startBefore - this.#next > harmless ? Math.max(startBefore, start!) - this.#next : 0
     this.beyond ||= offset.beyond ?? 0
@@ -134,23 +138,30 @@ export class Mark {
     if (this.beyond === 0 && (committed ?? 0) <= end!) this.lastInLog = committed
     this.lookedMs = nowMs
     this.member = member
-    const readable = (stableEnd ?? Infinity) - this.#next
-    this.isHeld = this.waiting > 0 && readable >= 0 && readable <= MARKER_LAG
-    if (this.isHeld) this.heldMs = nowMs
-    if (this.waiting === 0) this.#caughtUpMs = nowMs
-    this.wasSeenWell ||= this.waiting === 0 && committed !== null
-    const ageMs = Math.min((offset.lagSeconds ?? 0) * 1_000, nowMs - this.#caughtUpMs)
-    this.ageMs = Math.max(ageMs, nowMs - (this.sinceMs ?? nowMs))
-    this.knowsAge = this.waiting === 0 || offset.isOlder !== true
+    const records = (committed === null ? end! : Math.max(committed, start!) + (lag ?? 0)) - this.#next
+    if (records > harmless) {
+      this.sinceMs = Math.min(this.sinceMs ?? nowMs, nowMs)
+      const readable = (stableEnd ?? Infinity) - this.#next
+      const state = readable >= 0 && readable <= MARKER_LAG ? 'blocked' : 'lagging'
+      const ageMs = Math.min((offset.lagSeconds ?? 0) * 1_000, nowMs - this.#caughtUpMs)
+      this.lag = { state, records, ageMs: Math.max(ageMs, nowMs - this.sinceMs), isOlder }
+      if (state === 'blocked') this.blockedMs = nowMs
+    } else {
+      this.lag = { state: 'caught-up' }
+      this.sinceMs = null
+      this.#caughtUpMs = nowMs
+      if (committed !== null) this.on('progress')
+    }
   }
 
-  /** Compares the records that wait with what the topic keeps. `isStill`: the group has let them wait for too long. */
+  /** Compares the records that wait with what the topic keeps. `isStalled`: the group has let them wait for too long. */
   weigh(
     { cleanup, retentionMs, retentionBytes, partitions }: TopicSnapshot,
     usualMs: number,
-    isStill: boolean,
+    isStalled: boolean,
   ): void {
-    if (this.waiting === 0 || this.committed === null || cleanup === 'compact') {
+    const { topic, partition, lag } = this
+    if (!isBacklog(lag) || this.committed === null || cleanup === 'compact') {
       this.danger = null
       this.#leastShare = 0
       return
@@ -158,18 +169,17 @@ export class Mark {
     if (cleanup === null) return
     const { start, end, bytes } = partitions[this.partition]!
     const [keptMs, keptBytes] = [limitOf(retentionMs), limitOf(retentionBytes)]
-    const waitingBytes = Math.max(0, ...bytes.map(Number)) * Math.min(1, this.waiting / (end! - start!))
-    const [ofTime, ofSize] = [this.ageMs / keptMs, waitingBytes / keptBytes]
+    const waitingBytes = Math.max(0, ...bytes.map(Number)) * Math.min(1, lag.records / (end! - start!))
+    const [ofTime, ofSize] = [lag.ageMs / keptMs, waitingBytes / keptBytes]
     const share = Math.max(ofTime, ofSize)
-    if (this.knowsAge) this.#leastShare = Math.min(this.#leastShare, share)
+    if (hasKnownAge(lag)) this.#leastShare = Math.min(this.#leastShare, share)
     const from = Math.min(Math.max(DANGER, usualMs / keptMs / LATEST_DANGER), LATEST_DANGER)
-    const { topic, partition } = this
-    if (share >= from && (this.danger !== null || isStill || share >= this.#leastShare + LOST_GROUND))
+    if (share >= from && (this.danger !== null || isStalled || share >= this.#leastShare + LOST_GROUND))
       this.danger =
         ofTime >= ofSize
           ? { topic, partition, share, setting: 'retention.ms', limit: keptMs }
           : { topic, partition, share, setting: 'retention.bytes', limit: keptBytes }
-    else if (this.knowsAge && share < SAFE && this.deleted === 0) this.danger = null
+    else if (hasKnownAge(lag) && share < SAFE && this.deleted === 0) this.danger = null
   }
 }
 

@@ -13,10 +13,9 @@ export interface Pause {
 
 export interface Rhythm {
   pauses: Pause[]
-  /** It does not change while the group stands still, so that only a commit ends that problem. */
+  /** It does not change while the group is stalled, so that only a commit ends that problem. */
   usualMs: number
   committedMs: number
-  isStill: boolean
 }
 
 const SHORTEST_MS = STILL_MS / 2

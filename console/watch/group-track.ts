@@ -18,12 +18,13 @@ import type { Hold } from '../../diagnosis/transaction-problems.ts'
 import type { GroupSnapshot, ClusterSnapshot } from '../snapshot/snapshot.ts'
 import { Mark, type StoredMark } from './group-mark.ts'
 import { learned, usualMs, type Rhythm } from './group-rhythm.ts'
+import { evaluation, hasKnownAge, nextGroupState, type GroupState } from './group-states.ts'
 import { isOverdue, TopicTrack, type StoredTopic } from './group-topic.ts'
 import { blockProblems, counted, hasUnwritten, isBlocked, isBookmark, type Counts } from './queue-track.ts'
 import type { Unread } from './recreated-topics.ts'
 
 /** After a longer time between two looks, the console may have missed the beginning of a problem. */
-const BLIND_MS = 45_000
+const STALE_MS = 45_000
 const LOSS_SHOWN_MS = 24 * 3_600_000
 const MAX_JOINS = 100
 
@@ -39,9 +40,6 @@ export type Habit = readonly [usualMs: number, topics: readonly string[], ofTopi
 interface Learned extends Rhythm {
   /** Without the records that are deleted and still wait. */
   loss: Loss | null
-  isLate: boolean
-  /** It has had all partitions of these topics. */
-  wholeTopics?: readonly string[]
   /** Release 0.4 has this in place of `hadMember`, and needs it after a rollback. */
   hadMembers?: true
   /** Only of a share group: the broker's counters at the last look, and the records that it has lately discarded. */
@@ -49,9 +47,9 @@ interface Learned extends Rhythm {
   discards?: Loss | null
 }
 
-/** Release 0.4 has stored no `inTopics`. */
+/** Release 0.4 has stored no `inTopics`. The group has had all partitions of its `wholeTopics`. */
 export type StoredTrack = readonly [
-  Learned,
+  Learned & { isStill: boolean; isLate: boolean; wholeTopics?: readonly string[] },
   topics: readonly string[],
   readonly StoredMark[],
   inTopics?: readonly StoredTopic[],
@@ -65,6 +63,7 @@ export class Track {
   /** When the number of its problems last grew. */
   troubledMs = 0
   lookedMs: number
+  #state: GroupState
   readonly #topics = new Map<string, TopicTrack>()
   readonly #learned: Learned
   /** The topics in which it had offsets at the last look of this process. */
@@ -78,16 +77,16 @@ export class Track {
   /** The partitions of a share group at the last look. */
   #queue: GroupSnapshot['offsets'] | undefined
 
-  constructor([known, topics, marks, inTopics]: StoredTrack, lookedMs: number) {
+  constructor([stored, topics, marks, inTopics]: StoredTrack, lookedMs: number) {
+    const { isStill, isLate, wholeTopics = [], ...known } = stored
     this.#learned = { ...known, pauses: [...known.pauses] }
+    this.#state = isLate ? 'late' : 'ok'
     this.lookedMs = lookedMs
-    const { usualMs, committedMs, isStill, hadMembers: hadMember, wholeTopics = [] } = known
-    for (const [at, name] of topics.entries()) {
-      Object.assign(this.#in(name).known, inTopics?.[at] ?? { usualMs, committedMs, isStill, hadMember })
-      this.#in(name).isRead = true
-    }
-    for (const name of wholeTopics) this.#in(name).isWhole = true
-    for (const stored of marks) this.#in(stored[0]).marks.push(new Mark(stored))
+    const { usualMs, committedMs, hadMembers: hadMember } = known
+    for (const [at, name] of topics.entries())
+      this.#in(name, inTopics?.[at] ?? { usualMs, committedMs, isStill, hadMember }).on('activity')
+    for (const name of wholeTopics) this.#in(name).hadAllPartitions = true
+    for (const mark of marks) this.#in(mark[0]).marks.push(new Mark(mark))
   }
 
   /** A group that `isNew` has just committed, and its counters began at 0. */
@@ -98,16 +97,19 @@ export class Track {
   }
 
   stored(): StoredTrack {
-    const read = this.#all.filter(({ isRead }) => isRead)
-    const wholeTopics = namesOf(this.#all.filter(({ isWhole }) => isWhole))
-    const isStill = read.some(({ known }) => known.isStill)
-    const marks = marksOf(this.#all).map((mark) => mark.stored())
-    return [{ ...this.#learned, isStill, wholeTopics }, namesOf(read), marks, read.map(({ known }) => known)]
+    const inTopics = this.#watched.map((one) => one.stored())
+    const known = {
+      ...this.#learned,
+      isStill: inTopics.some(({ isStill }) => isStill),
+      isLate: this.#state === 'late',
+      wholeTopics: namesOf(this.#all.filter(({ hadAllPartitions }) => hadAllPartitions)),
+    }
+    return [known, namesOf(this.#watched), marksOf(this.#all).map((mark) => mark.stored()), inTopics]
   }
 
   get habit(): Habit {
-    const read = this.#all.filter(({ isRead }) => isRead)
-    return [usualMs(this.#learned.pauses), namesOf(read), read.map(({ known }) => usualMs(known.pauses))]
+    const ofTopics = this.#watched.map(({ rhythm }) => usualMs(rhythm.pauses))
+    return [usualMs(this.#learned.pauses), namesOf(this.#watched), ofTopics]
   }
 
   /** `heard` is what the other consoles know of the group. A new console has no other source for its past. */
@@ -119,7 +121,7 @@ export class Track {
   ): void {
     this.#isReadable = group.error === null
     if (!this.#isReadable) return
-    for (const name of heard.flatMap(([, read]) => read)) this.#in(name).isRead = true
+    for (const name of heard.flatMap(([, read]) => read)) this.#in(name).on('activity')
     this.#followMembers(group, limits.nowMs)
     this.#followTopics(group, topics, limits.nowMs)
     this.#queue = group.isQueue ? group.offsets : undefined
@@ -137,7 +139,7 @@ export class Track {
 
   /** Whether the console has seen that the group does not have this problem, which it had in `topic`. */
   isWell(kind: string, topic: string | undefined, { nowMs, behindMs }: Limits): boolean {
-    if (!this.#isReadable || nowMs - this.lookedMs > BLIND_MS) return false
+    if (!this.#isReadable || nowMs - this.lookedMs > STALE_MS) return false
     if (kind === 'queue-discards') return true
     if (kind.startsWith('queue-'))
       return !this.#queue?.some(
@@ -160,14 +162,18 @@ export class Track {
     return [...this.#topics.values()]
   }
 
+  get #watched(): TopicTrack[] {
+    return this.#all.filter(({ state }) => state !== 'unwatched')
+  }
+
   /** A group may have a topic without committing there, as Quix Streams has its changelog. */
   get #judged(): TopicTrack[] {
     const commits = this.#all.some(({ hasCommit }) => hasCommit)
-    return this.#all.filter((one) => one.isRead && (commits ? one.hasCommit : one.marks.length > 0))
+    return this.#watched.filter((one) => (commits ? one.hasCommit : one.marks.length > 0))
   }
 
-  #in(name: string): TopicTrack {
-    const known = { pauses: [], usualMs: 0, committedMs: this.lookedMs, isStill: false }
+  #in(name: string, stored?: Partial<StoredTopic>): TopicTrack {
+    const known = { pauses: [], usualMs: 0, committedMs: this.lookedMs, isStill: false, ...stored }
     if (!this.#topics.has(name)) this.#topics.set(name, new TopicTrack(name, known))
     return this.#topics.get(name)!
   }
@@ -178,16 +184,16 @@ export class Track {
     // Offsets in a further topic are a commit too, also if a restore has brought them back.
     // A share group always counts, because a queue may wait for its first worker.
     for (const one of offsets.keys())
-      one.isRead ||= group.isQueue || this.#formerTopics?.has(one.name) === false
+      if (group.isQueue || this.#formerTopics?.has(one.name) === false) one.on('activity')
     this.#formerTopics = new Set(namesOf([...offsets.keys()]))
     for (const [name, one] of this.#topics)
-      if (!one.follow(group, offsets.get(one) ?? [], topics.get(name), nowMs, nowMs - lookedMs > BLIND_MS))
+      if (!one.follow(group, offsets.get(one) ?? [], topics.get(name), nowMs, nowMs - lookedMs > STALE_MS))
         this.#topics.delete(name)
     this.#isReadable = this.#all.every(({ isReadable }) => isReadable)
     const moved = this.#all.filter(({ moves }) => moves.length > 0)
     const waitedMs = ({ moves }: TopicTrack): number =>
       Math.max(0, ...moves.map(({ sinceMs }) => lookedMs - (sinceMs ?? lookedMs)))
-    for (const one of moved) learn(one.known, waitedMs(one), nowMs)
+    for (const one of moved) learn(one.rhythm, waitedMs(one), nowMs)
     if (moved.length > 0)
       learn(known, Math.min(Math.max(...moved.map(waitedMs)), nowMs - known.committedMs), nowMs)
   }
@@ -229,12 +235,12 @@ export class Track {
     ]
     if (this.problems.length === 0 && !group.isQueue)
       this.problems = this.#unclear(id, topicsFor('group-still', this.#all), topics, limits.nowMs)
-    this.unread = topicsFor('group-missed').map(({ name: topic, marks, known }) => {
+    this.unread = topicsFor('group-missed').map(({ name: topic, marks, state }) => {
       const waiting = marks.reduce((sum, mark) => sum + mark.waiting, 0)
-      return { group: id, topic, records: isEmpty || known.isStill ? waiting : 0 }
+      return { group: id, topic, records: isEmpty || state === 'stalled' ? waiting : 0 }
     })
-    const held = topicsFor('group-still').flatMap((one) => one.held)
-    this.holds = held.map(({ topic, partition }) => ({ group: id, topic, partition }))
+    const blocked = topicsFor('group-still').flatMap((one) => one.blocked)
+    this.holds = blocked.map(({ topic, partition }) => ({ group: id, topic, partition }))
   }
 
   /** Notes the records that a share group has discarded since the last look. Returns how many have expired in each topic. */
@@ -263,10 +269,11 @@ export class Track {
     const idleMs = limits.nowMs - Math.max(this.#memberMs, known.committedMs)
     const problems = groupProblems(
       { ...group, offsets: judged.flatMap(({ waiting }) => waiting), assignedTopics, joinsMs: this.#joinsMs },
-      { ...limits, usualMs: known.usualMs, wasLate: known.isLate, idleMs },
+      { ...limits, usualMs: known.usualMs, wasLate: this.#state === 'late', idleMs },
     )
-    known.isLate &&= !this.#isReadable || marksOf(judged).some(({ knowsAge }) => !knowsAge)
-    known.isLate ||= problems.some(({ kind }) => kind === 'group-late')
+    const isLate = problems.some(({ kind }) => kind === 'group-late')
+    const hasAllData = this.#isReadable && marksOf(judged).every(({ lag }) => hasKnownAge(lag))
+    this.#state = nextGroupState(this.#state, evaluation(isLate, hasAllData))
     return problems
   }
 
@@ -306,7 +313,7 @@ export class Track {
     let { loss } = known
     for (const mark of marks.filter(({ deleted }) => deleted > 0)) {
       const sure = mark.surelyMissed(
-        this.#in(mark.topic).known.isStill || (expired !== undefined && mark.member === null),
+        this.#in(mark.topic).state === 'stalled' || (expired !== undefined && mark.member === null),
       )
       loss = added(loss, mark.topic, sure, mark.deleted - sure, nowMs)
     }
