@@ -6,6 +6,7 @@ import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
 import { Hono } from 'hono'
 import { parse as parseCookies } from 'hono/utils/cookie'
 
+import { toolOptions, toolTargetOf } from '../../diagnosis/tool-options.ts'
 import { RIGHTS } from '../api/rights.ts'
 import type { Context, Failure } from '../parts.ts'
 import type { AuditLog } from '../visitors/audit-log.ts'
@@ -74,14 +75,16 @@ export function pageRoutes(context: Context, offer: Offer): RequestListener {
   for (const name of PAGE_FILES.keys()) app.get(path + name, (c) => sent(sendFile(c.env.outgoing, name)))
   if (path !== '/') for (const near of ['/', path.slice(0, -1)]) app.get(near, (c) => c.redirect(path))
 
-  app.get(`${path}metrics`, async ({ env: { incoming, outgoing } }) => {
+  async function sendMetrics({ incoming, outgoing }: HttpBindings): Promise<void> {
     const { visitor } = await askingOf(incoming, outgoing)
-    if (visitor === undefined || !(await sightOf(visitor)).isWhole)
-      throw new Refusal(
-        'forbidden',
-        'These metrics name all topics and groups, so they need a user who may see all of them.',
-      )
-    return sent(sendText(outgoing, METRICS_TYPE, offer.metrics()))
+    if (visitor === undefined || !(await sightOf(visitor)).isWhole) throw metricsRefusal(context)
+    await sendText(outgoing, METRICS_TYPE, offer.metrics())
+  }
+  app.get(`${path}metrics`, ({ env }) => sent(sendMetrics(env)))
+  // A browser sends its cookie only to addresses below api/.
+  app.get(`${path}api/metrics`, ({ env }) => {
+    checkOrigin(settings, env.incoming)
+    return sent(sendMetrics(env))
   })
 
   const { signOn } = offer.sessions
@@ -157,6 +160,20 @@ async function sendFile(response: ServerResponse, name: string): Promise<void> {
   if (response.req.headers['if-none-match']?.includes(etag)) response.writeHead(304).end()
   else if (takesGzip(response)) response.setHeader('Content-Encoding', 'gzip').end(gzipped)
   else response.end(plain)
+}
+
+function metricsRefusal({ settings, kafka }: Context): Refusal {
+  const forPrometheus = {
+    hosts: 'Give it a port of its own with monitoring.from in cluster.yaml: docs/monitoring.md',
+    local: `Let it scrape a second console, which everybody on this machine can view: npm run ui -- ${toolOptions(toolTargetOf(kafka))} --anonymous viewer`,
+    other:
+      'To let everybody view the web UI and its metrics, use --anonymous viewer, or web.anonymous in the file of --settings.',
+  }[settings.place]
+  return new Refusal(
+    'forbidden',
+    'These metrics name all topics and groups. Log in to the web UI as a user who may see them all, ' +
+      `then open api/metrics below its address. Prometheus cannot log in. ${forPrometheus}`,
+  )
 }
 
 function noSuchCall(name: string, failed: readonly string[]): Refusal {

@@ -2,11 +2,13 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
+import type { Failure } from '../../console/api/call.ts'
 import { getSession } from '../../console/api/session.ts'
 import { ADDRESS_FILE } from '../../console/settings.ts'
 import { consoleProcess } from '../support/console-process.ts'
 import { freePorts } from '../support/free-ports.ts'
 import { tempFolder } from '../support/temp-folder.ts'
+import { startTestConsole } from '../support/test-console.ts'
 
 const newPath = tempFolder()
 
@@ -30,6 +32,21 @@ test('it serves without a broker, says where, logs JSON, and ends with 0 at SIGT
   const lines = stdout.split('\n').map((line) => JSON.parse(line) as { level: string; msg: string })
   expect(lines.filter(({ level }) => level === 'error')).toEqual([])
   expect(lines.at(-1)!.msg).toBe('console stopped')
+})
+
+test('the console that a local cluster advises for Prometheus serves the metrics without a login', async () => {
+  const bootstrap = `127.0.0.1:${await freePorts(1)}`
+  const local = await startTestConsole({ bootstrap, role: null, settings: { place: 'local' } })
+  const { message } = (await (await local.fetch('metrics')).json()) as Failure
+  await local.stop()
+  const advised = /npm run ui -- (.*)/.exec(message)![1]!.split(' ')
+  const { child, client } = consoleProcess([...advised, '--port', '0'])
+  try {
+    expect((await (await client()).fetch('metrics')).status).toBe(200)
+  } finally {
+    child.kill('SIGTERM')
+    await child
+  }
 })
 
 test.each([

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { text } from 'node:stream/consumers'
 
+import { logIn } from '../../../console/api/session.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { startTestConsole, type TestConsole } from '../../support/test-console.ts'
 
@@ -136,4 +137,15 @@ test("metrics are open on their own port, which has no page, and need a visitor 
   expect((await ask('metrics', { authorization: `Bearer ${web.token('command')}` })).text).toContain(
     'test_topic',
   )
+})
+
+test('the refusal of the metrics names an address to which a browser sends its cookie', async () => {
+  const browser = web.visitor()
+  await browser.call(logIn, { link: web.token('link') })
+  const cookie = browser.headers['cookie']!
+  // The cookie goes only to the folder of the call that has set it.
+  const address = /open (api\/\w+)/.exec((await ask('metrics')).text)?.[1] ?? 'none'
+  expect((await ask(address, { cookie, 'sec-fetch-site': 'none' })).text).toContain('test_topic')
+  expect((await ask(address)).status).toBe(403)
+  expect((await ask(address, { cookie, 'sec-fetch-site': 'same-site' })).status).toBe(403)
 })

@@ -139,7 +139,8 @@ test.each([
 ])('%s sees what the ACLs let that user describe', async (name, sight) => {
   const visitor = await visitorNamed(name)
   expect(await visitor.call(look, {})).toEqual(sight)
-  expect((await visitor.fetch('metrics')).ok).toBe(sight.isWhole)
+  for (const address of ['metrics', 'api/metrics'])
+    expect((await visitor.fetch(address)).ok).toBe(sight.isWhole)
 })
 
 test('a console that has not read the cluster yet still hides names', async () => {
