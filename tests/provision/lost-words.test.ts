@@ -33,6 +33,7 @@ const provision = (...words: string[]): ReturnType<typeof run> =>
 const NEEDED: Readonly<Record<string, readonly string[]>> = {
   connect: ['shop'],
   'add-user': ['shop'],
+  'add-queue': ['jobs'],
   'reset-password': ['shop'],
   'remove-user': ['shop'],
   access: ['shop', 'write', 'orders'],

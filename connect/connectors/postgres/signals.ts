@@ -41,11 +41,7 @@ export async function followSignal(
   let desired
   try {
     const captured = states.all().flatMap(([table, { oid }]) => (watch.listed(oid) ? table : []))
-    desired = desiredConsole(
-      JSON.parse(json || '{}') as Data,
-      captured,
-      type === 'stop-snapshot' ? ['.*'] : [],
-    )
+    desired = requestsOf(JSON.parse(json || '{}') as Data, captured, type === 'stop-snapshot' ? ['.*'] : [])
   } catch {
     return refuse(`Its data must look like ${EXAMPLE}.`)
   }
@@ -67,7 +63,7 @@ export async function followSignal(
   watch.show()
 }
 
-function desiredConsole(data: Data, captured: readonly string[], usual: readonly string[]) {
+function requestsOf(data: Data, captured: readonly string[], usual: readonly string[]) {
   const matching = (given: string): string[] => {
     const name = given.replaceAll('"', '')
     if (captured.includes(name)) return [name]

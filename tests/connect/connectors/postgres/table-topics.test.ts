@@ -357,7 +357,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
         const { partition, offset } = offsets.find((one) => 'tables_epoch' in one.offset)!
         const { tables_epoch: _, ...ofDebezium } = offset
         if (words.includes('no offset')) await rest.call('DELETE', path)
-        if (words.includes('nothing'))
+        if (words.includes('no information'))
           await rest.call('PATCH', path, { offsets: [{ partition, offset: ofDebezium }] })
       })
       // The task knows its topic from the first record on.
