@@ -168,7 +168,7 @@ async function unpackPackage(tarball: string, folder: string): Promise<void> {
   await unpackArchive(tarball, (name) => {
     const file = path.join(folder, name.split('/').slice(1).join('/'))
     if (!file.startsWith(folder + path.sep))
-      throw new ProvisionError(`${tarball} has a file outside of itself: ${name}`)
+      throw new ProvisionError(`${tarball} has a path that leaves its folder: ${name}`)
     return file
   })
 }
