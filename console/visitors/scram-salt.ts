@@ -1,5 +1,7 @@
 /** A broker names a user's salt at the beginning of each login, to anybody. A new password has a new salt. */
+import { parseAddress } from '../../client/address.ts'
 import { Cluster, type ClusterOptions } from '../../client/cluster.ts'
+import { Connection } from '../../client/connection.ts'
 import { checked } from '../../client/errors.ts'
 import { SaslAuthenticate } from '../../common/protocol/apis/sasl-authenticate.ts'
 import { SaslHandshake } from '../../common/protocol/apis/sasl-handshake.ts'
@@ -14,19 +16,25 @@ export async function saltOf(
 ): Promise<string> {
   const { login: _, ...withoutLogin } = options
   const cluster = new Cluster(withoutLogin)
+  const addresses = cluster.settings.bootstrap.map(parseAddress)
+  // The connection is our own. While a broker is slow, a Cluster asks the others for metadata, which they count as a failed login.
+  let connection: Connection
+  let attempts = 0
   let salt = ''
   const exchange = async (message: string): Promise<string> => {
     const reply = checked(
-      await cluster.requestAny(SaslAuthenticate, { authBytes: Buffer.from(message) }),
+      await connection.request(SaslAuthenticate, { authBytes: Buffer.from(message) }),
     ).authBytes.toString()
     salt = /,s=([^,]*)/.exec(reply)?.[1] ?? salt
     return reply
   }
   const attempt = async (): Promise<string> => {
-    checked(await cluster.requestAny(SaslHandshake, { mechanism }))
+    connection?.close()
+    connection = new Connection(addresses[attempts++ % addresses.length]!, cluster.settings)
+    checked(await connection.request(SaslHandshake, { mechanism }))
     if (password === undefined) await exchange(`n,,n=${escapeName(user)},r=salt`)
     else await runMechanism({ mechanism, user, password }, exchange)
     return salt
   }
-  return cluster.retry('The request for a salt', attempt, { signal }).finally(() => cluster.close())
+  return cluster.retry('The request for a salt', attempt, { signal }).finally(() => connection?.close())
 }
