@@ -36,6 +36,8 @@ export interface Feature {
   readonly unit?: string
   /** Runs before the feature is applied. */
   prepare?(world: World): Promise<unknown>
+  /** Runs once the earlier release has provisioned the cluster. */
+  start?(world: World): Promise<unknown>
   /** Runs after each stage. */
   check(world: World, clients: Clients): Promise<void>
 }

@@ -20,7 +20,7 @@ import { both, describeWith } from '../../support/requires.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { clientOf, hostsWithEtcd, TOPIC } from '../../support/use-hosts.ts'
 import { waitUntil } from '../../support/wait-until.ts'
-import { type Clients, FEATURES, PATIENCE_MS, turnOn } from './features.ts'
+import { type Clients, type Feature, FEATURES, PATIENCE_MS, turnOn } from './features.ts'
 import { formerKit } from './operator.ts'
 import { World } from './world.ts'
 
@@ -40,13 +40,19 @@ export interface Journey {
   readonly rollBack: (flags?: string) => Promise<void>
 }
 
-export async function describeJourney(release: string, addStages: (journey: Journey) => void): Promise<void> {
+/** `more`: the features that only this part of the journey has. */
+export async function describeJourney(
+  release: string,
+  addStages: (journey: Journey) => void,
+  more: readonly Feature[] = [],
+): Promise<void> {
   const version = versionOfRelease(release)
-  const { former = [], later = [] } = Object.groupBy(Object.values(FEATURES), ({ since = version }) =>
+  const all = [...Object.values(FEATURES), ...more]
+  const { former = [], later = [] } = Object.groupBy(all, ({ since = version }) =>
     compareVersions(since, version) > 0 ? 'later' : 'former',
   )
   const newPath = tempFolder()
-  jest.setTimeout(900_000)
+  jest.setTimeout(1_800_000)
 
   await describeWith(both(hostsWithEtcd, seaweedfs), 'a cluster with everything on', ([needed, store]) => {
     const world = new World()
@@ -114,7 +120,7 @@ export async function describeJourney(release: string, addStages: (journey: Jour
 
     async function checkFeatures(): Promise<void> {
       const isFormer = (await releaseInUse()) === formerRelease
-      const features = Object.values(FEATURES).filter((feature) => !isFormer || former.includes(feature))
+      const features = isFormer ? former : all
       for (const feature of features) await feature.check(world, clients)
       const units = features.flatMap(({ unit }) => unit ?? []).join(' ')
       const active = await onAll(
@@ -173,6 +179,7 @@ export async function describeJourney(release: string, addStages: (journey: Jour
       ledger = await Ledger.open(trial.bootstrap, TOPIC, 0, logins.shop)
       formerRelease = await releaseInUse()
       await plantLinks(trial)
+      for (const feature of former) await feature.start?.(world)
     })
 
     stage("today's kit shows the versions, upgrades it, and leaves no drift", async () => {

@@ -53,9 +53,8 @@ export class Operator {
         reject: false,
       },
     )
-    const transcript = process.env['BROKERKIT_TRANSCRIPT']
     const end = `exit code ${ended.exitCode} after ${Math.round(ended.durationMs / 1000)} s`
-    if (transcript) appendFileSync(transcript, `$ npm run provision -- ${line}\n${ended.all}\n(${end})\n\n`)
+    addToTranscript(`$ npm run provision -- ${line}\n${ended.all}\n(${end})`)
     return ended
   }
 
@@ -73,6 +72,11 @@ export class Operator {
   async findings(): Promise<Finding[]> {
     return (JSON.parse((await this.attempt('doctor --json')).stdout) as { findings: Finding[] }).findings
   }
+}
+
+export function addToTranscript(text: string): void {
+  const transcript = process.env['BROKERKIT_TRANSCRIPT']
+  if (transcript) appendFileSync(transcript, `${text}\n\n`)
 }
 
 export function formerKit(folder: string, release = '632c876d'): string {

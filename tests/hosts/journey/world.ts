@@ -27,9 +27,14 @@ export class World {
     return this.trial.place().root!
   }
 
+  /** This machine's address among the hosts. */
+  get bridge(): string {
+    return `${subnetOf(this.trial.host(1).address)}.1`
+  }
+
   async start(image: HostsImage, etcd: EtcdProgram, store: Seaweedfs, folder: string): Promise<void> {
     this.trial = await ProvisionedHosts.start(image, etcd.path, { count: 4, stock: true })
-    const bridge = `${subnetOf(this.trial.host(1).address)}.1`
+    const { bridge } = this
     this.#bucket = await startRoleBucket(store, bridge, path.join(folder, 'store'))
     this.receiver = await startAlertReceiver(bridge)
     this.operator = new Operator(path.join(folder, 'shop'), this.todaysKit, await newPrivateKey())
