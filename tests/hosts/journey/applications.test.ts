@@ -44,6 +44,8 @@ const applications = (interpreter: string): Feature => ({
     ...Object.fromEntries(Object.entries(TOPICS).map(([name, topic]) => [`topics/${name}`, topic])),
     'users/programs': RIGHTS,
     'broker/settings/transaction.state.log.num.partitions': 3,
+    // On a busy machine, a transaction's markers take longer than the default. The retries would raise the alert clients-refused.
+    'broker/settings/add.partitions.to.txn.retry.backoff.max.ms': 20_000,
     // Many partitions are busy here.
     'bucket/interval': '20s',
   },

@@ -13,7 +13,6 @@ const OF_ANY_RESTART = [
   /^report \d: .*(Nothing listens at|closed the connection|Restoring store|is restored after)/,
   /^finding (quorum-slow|client-tls-fails) \(notice\)/,
   /^finding client-login-fails \(notice\): client "brokerkit-console" .* sent Metadata/,
-  /^alert clients-refused: .*NOT_ENOUGH_REPLICAS .*CONCURRENT_TRANSACTIONS/,
 ]
 
 interface Warning {
