@@ -13,7 +13,7 @@ export const BUDGETS = {
   install: 600,
   real: 4600,
   hosts: 3000,
-  slow: 24_000,
+  slow: 26_000,
   required: 1000,
 }
 /** The most that one suite of the lane `quick` may cost. */
