@@ -141,6 +141,9 @@ export const ODD: Batches = {
   'zstd between skippable frames': packed('zstd', SKIPPABLE_FRAME, CHECKED_ZSTD, SKIPPABLE_FRAME),
 }
 
+/** Valid LZ4, which Apache Kafka refuses and Java's consumers cannot read. npm's lz4js writes it. */
+export const DEPENDENT_BLOCKS = lz4([0x40, 0x40])
+
 export const BROKEN: Batches = {
   ...inEachCodec((codec) => ({
     'without its last byte': cut(codec, 1),
@@ -171,7 +174,6 @@ export const BROKEN: Batches = {
   'gzip before half a member': followedBy('gzip', GZIP.subarray(0, 30)),
   'snappy before junk': followedBy('snappy', JUNK),
   'lz4 in two frames': twoStreams('lz4'),
-  'lz4 with dependent blocks': lz4([0x40, 0x40]),
   'lz4 with a reserved flag': lz4([0x62, 0x40]),
   'lz4 with a reserved bit in its block size': lz4([0x60, 0x41]),
   'lz4 with a wrong header checksum': packed('lz4', flipped(compress('lz4', PLAIN), 6)),

@@ -13,7 +13,7 @@ import {
   decompress,
   decompressInBackground,
 } from '../../../common/protocol/compression.ts'
-import { checkHeaderLikeJava } from '../../../common/protocol/compression/lz4-frame.ts'
+import { checkHeaderLikeJava, hasDependentBlocks } from '../../../common/protocol/compression/lz4-frame.ts'
 import { OutputBoundError } from '../../../common/protocol/compression/output-bound.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import { BATCH_HEADER_BYTES, type BatchView, withCodec } from '../../../common/protocol/record-batch.ts'
@@ -115,6 +115,7 @@ class BatchWork {
   readonly #target: Codec
   /** The batch is compressed, and no setting of the topic needs its records. */
   readonly #isOnlyChecked: boolean
+  #recompresses: boolean
 
   constructor(batch: BatchView, config: TopicConfig, rules: RecordRules) {
     this.#batch = batch
@@ -122,6 +123,7 @@ class BatchWork {
     this.#rules = rules
     this.#source = batch.codec ?? 'none'
     this.#target = targetCodec(config, this.#source)
+    this.#recompresses = this.#source !== this.#target
     const hasRules = rules.needsKeys || rules.earliestMs > NEVER_TOO_EARLY
     this.#isOnlyChecked = this.#source !== 'none' && this.#source === this.#target && !hasRules
   }
@@ -139,7 +141,10 @@ class BatchWork {
 
   async #withCodec(checks: boolean): Promise<BatchView> {
     try {
-      if (checks && this.#source === 'lz4') checkHeaderLikeJava(this.#batch.recordBytes)
+      if (checks && this.#source === 'lz4') {
+        checkHeaderLikeJava(this.#batch.recordBytes)
+        this.#recompresses ||= hasDependentBlocks(this.#batch.recordBytes)
+      }
       const small = await smallBatches.run(() => this.#atOnce())
       if (small !== undefined) return small
       return await (this.#source === 'none' ? this.#inPortions() : largeBatches.run(() => this.#inPortions()))
@@ -153,7 +158,7 @@ class BatchWork {
   /** Returns undefined if the work would block the event loop for too long. */
   #atOnce(): BatchView | undefined {
     const { recordBytes, recordCount } = this.#batch
-    const changes = this.#source !== this.#target
+    const changes = this.#recompresses
     if (recordBytes.length > MAX_BYTES_AT_ONCE || recordCount > RECORDS_PER_TURN) return undefined
     if (changes && this.#level !== undefined) return undefined
     let plain: Buffer | undefined
@@ -175,7 +180,7 @@ class BatchWork {
     const plain = await decompressInBackground(this.#source, this.#batch.recordBytes, MAX_DECOMPRESSED_BYTES)
     const check = new RecordCheck(this.#batch, plain, this.#rules, 0, this.#isOnlyChecked)
     while (!check.advance(RECORDS_PER_TURN)) await ownTurn()
-    if (this.#source === this.#target) return this.#checked(check, undefined)
+    if (!this.#recompresses) return this.#checked(check, undefined)
     return this.#checked(check, await compressInBackground(this.#target, plain, this.#level))
   }
 

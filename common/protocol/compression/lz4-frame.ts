@@ -153,10 +153,14 @@ function corrupt(what: string): KafkaError {
   return new KafkaError('CORRUPT_MESSAGE', `the LZ4 frame ${what}`)
 }
 
-/** Throws CORRUPT_MESSAGE for a header that our decoder takes, but that stops Java's consumers. */
+/** Such a frame is valid, but Java's consumers cannot read it. */
+export function hasDependentBlocks(bytes: Buffer): boolean {
+  return ((bytes[4] ?? 0) & INDEPENDENT_BLOCKS) === 0
+}
+
+/** Throws CORRUPT_MESSAGE for a damaged header that our decoder takes, but that stops Java's consumers. */
 export function checkHeaderLikeJava(bytes: Buffer): void {
   const { sizeBytes } = readHeader(bytes)
-  if ((bytes[4]! & INDEPENDENT_BLOCKS) === 0) throw corrupt('has dependent blocks, which Java cannot read')
   if ((bytes.readUInt16BE(4) & RESERVED_BITS) !== 0) throw corrupt('has reserved bits in its header')
   if (bytes.length < sizeBytes || bytes[sizeBytes - 1] !== headerChecksum(bytes, 4, sizeBytes - 1))
     throw corrupt('has a wrong header checksum')

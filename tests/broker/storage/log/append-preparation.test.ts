@@ -18,7 +18,7 @@ import { InvalidRecordsError } from '../../../../common/protocol/record-errors.t
 import { AppendPreparation } from '../../../../broker/storage/log/append-preparation.ts'
 import type { AppendOrigin } from '../../../../broker/storage/log/producer-state.ts'
 import { storageConfig } from '../../../support/log-scene.ts'
-import { BROKEN, ODD, WRITTEN_MS } from '../../../support/odd-batches.ts'
+import { BROKEN, DEPENDENT_BLOCKS, ODD, WRITTEN_MS } from '../../../support/odd-batches.ts'
 import { batchOfBytes, rawRecord, resealed, varint } from '../../../support/raw-records.ts'
 
 const NOW_MS = 1_700_000_000_000
@@ -169,6 +169,15 @@ describe('the check of compressed batches', () => {
     expect(await errorOf(batch)).toBe('INVALID_RECORD')
     expect(await errorOf(batch, UNCHECKED)).toBe('NONE')
   })
+
+  test.each([{}, { 'compression.lz4.level': '12' }])(
+    'stores LZ4 with dependent blocks in the form that Java reads (%j)',
+    async (settings) => {
+      const sent = decompress('lz4', DEPENDENT_BLOCKS.subarray(61), MiB)
+      const { recordBytes } = await prepare(Buffer.from(DEPENDENT_BLOCKS), settings)
+      expect([recordBytes[4], decompress('lz4', recordBytes, MiB)]).toEqual([0x60, sent])
+    },
+  )
 
   test('finds a late record that the header hides', async () => {
     expect(await errorOf(bytes(rawRecord({ timestampDelta: 3_600_001 }), 'zstd'))).toBe('INVALID_TIMESTAMP')
