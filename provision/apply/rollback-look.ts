@@ -135,6 +135,10 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
     remarks.push(
       `release ${release} has no mirror, and the quorum does not say which topics are mirrored. Their copy stops, and clients can write to them. Keep writers away until the next upgrade`,
     )
+  if (lacks.includes('connector-confirm') && Object.values(file?.connectors ?? {}).some(mayRepair))
+    remarks.push(
+      `release ${release} hides the warnings of a Postgres source that wait for connector confirm, although its copies may be wrong. To see them first: npm run provision -- status`,
+    )
   const look = await differences(hosts, used, release, view, sending)
   const weakened = weakeningsOf(hosts, look)
   refuseLessSafe(release, weakened)
@@ -142,9 +146,19 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
     endedSettings(inEffect(present[index]!, host), inEffect(host.plan.settings, host), host.plan.ignored),
   )
   const settings = [...new Map(ended.map((one) => [one.key, one])).values()]
+  const unknown = settings.filter(({ key, isIgnored }) => isIgnored && key in (file?.broker.settings ?? {}))
+  if (unknown.length > 0)
+    remarks.push(
+      `status warns of ignored settings, and the brokerkit of release ${release} refuses them in cluster.yaml. To remove them: npm run provision -- set ${unknown.map(({ key }) => `${key}=`).join(' ')}`,
+    )
   // A release without a bucket deletes nothing there.
   const risks = risksFrom(weakened.filter(({ key }) => key === 'bucket.url'))
   return { hosts, look, lostServices, notice: { release, settings, risks, remarks } }
+}
+
+/** A string is the path of a file with the connector's keys. */
+function mayRepair(connector: NonNullable<ClusterFile['connectors']>[string]): boolean {
+  return typeof connector === 'string' || connector['drift.handling.mode'] === 'repair'
 }
 
 export function noticeLines({ release, settings, risks, remarks }: RollbackNotice): string[] {

@@ -141,7 +141,7 @@ export function previewText(preview: RollbackPreview, output: { readonly isTTY?:
     ...noticeLines(preview).map((line) => `  ${line}`),
     ...preview.unavailable.map((line) => `  !! refused without --accept-unavailable: ${line}`),
     '  The web UI and the other services restart with that release too, or stop if it lacks them.',
-    '  Versions before 0.5 have no scrub of the disks, and send no alerts from the host checks.',
+    '  If it is 0.4 or earlier, it has no scrub of the disks, and sends no alerts from the host checks.',
     `Nothing was changed. To roll back: ${preview.command}`,
   ].join('\n')
 }

@@ -31,7 +31,14 @@ export const QUEUES_FEATURE = 'queues'
 
 /** The features of the release that this kit makes. The feature of a service is its name. */
 export const FEATURES: readonly string[] = [
-  ...new Set([...Object.keys(SIGNS), 'sign-on', 'proxy', QUEUES_FEATURE, ...COMPANION_NAMES]),
+  ...new Set([
+    ...Object.keys(SIGNS),
+    'sign-on',
+    'proxy',
+    'connector-confirm',
+    QUEUES_FEATURE,
+    ...COMPANION_NAMES,
+  ]),
 ]
 
 /** Other versions of brokerkit read this, so fields may only be added. */

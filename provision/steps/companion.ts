@@ -139,7 +139,7 @@ export function unitRemoval(host: Host, { unit, settings }: Companion, found: Fo
 /** For a file that has secrets, or that follows from another one. A plan then shows `what` instead of its lines. */
 export function withoutText({ diff, ...pending }: Pending, what: string): Pending {
   if (diff === undefined) return pending
-  return { ...pending, before: pending.before === null ? null : 'another text', after: what }
+  return { ...pending, before: pending.before === null ? null : 'different content', after: what }
 }
 
 export function jsonText(value: object): string {

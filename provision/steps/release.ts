@@ -40,7 +40,7 @@ export async function lookAtRelease(
       kind: 'release',
       name: release.id,
       before: found.present ? `altered: ${found.altered.join(', ')}` : null,
-      after: `there, ${mebibytes(release.sizeBytes)} MiB`,
+      after: `installed, ${mebibytes(release.sizeBytes)} MiB`,
       done: `sent release ${release.id}`,
       ...(found.present && ({ withRestart: 'any', restarts: true } as const)),
       carryOut: () => send(host, release, report),

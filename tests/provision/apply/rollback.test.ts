@@ -6,6 +6,7 @@ import { BROKER_KEYS } from '../../../broker/config/broker-keys.ts'
 import { parseProperties } from '../../../common/properties/properties-file.ts'
 import { lookBack } from '../../../provision/apply/rollback-look.ts'
 import { previewOf, previewText, rollBack } from '../../../provision/apply/rollback.ts'
+import type { ClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
 import { BROKER_UNIT, HOME } from '../../../provision/commands/host-layout.ts'
 import { PRINT_KEYS } from '../../../provision/commands/on-host.ts'
 import { FEATURES_FILE, featuresText } from '../../../provision/release/features.ts'
@@ -60,6 +61,23 @@ test('the preview names a setting that the release ignores, which counts again a
   await trial.rollBack()
   await trial.upgrade({ releaseId: 'r2', ...SAFER })
   expect(running(trial, 'num.partitions')).toEqual(['7', '7', '7'])
+})
+
+test('the preview says what the earlier kit would refuse in cluster.yaml, and which warnings would vanish', async () => {
+  const trial = await upgraded('num.partitions')
+  const remarks = async (keys: object): Promise<readonly string[]> => {
+    const file = { broker: { settings: {} }, ...keys } as ClusterFile
+    const fetch = () => Promise.reject(new Error('a preview fetches nothing'))
+    return (await lookBack(trial.hosts(), { ...trial.options(), places: trial.places, fetch, file })).notice
+      .remarks
+  }
+  expect(await remarks({ connectors: { copy: { topics: 'orders' } } })).toEqual([])
+  expect(await remarks({ broker: { settings: SAFER.settings } })).toEqual([
+    expect.stringMatching(/: npm run provision -- set num.partitions=$/),
+  ])
+  expect(await remarks({ connectors: { shop: { 'drift.handling.mode': 'repair' } } })).toEqual([
+    expect.stringContaining('connector confirm'),
+  ])
 })
 
 describe('with a schema registry', () => {

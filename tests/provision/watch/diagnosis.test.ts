@@ -1115,6 +1115,12 @@ test('a JSON log line is reported by its message and its error', () => {
   )
 })
 
+test('an ignored setting is named', () => {
+  const warning = 'server.properties:7: logger.level is unknown'
+  const line = JSON.stringify({ level: 'warn', warning, msg: 'setting ignored' })
+  expect(diagnose(said(BROKER_UNIT, line))[0]!.problem).toContain(`setting ignored: ${warning}`)
+})
+
 test('a taken port that cost a broker only its metrics is a notice', () => {
   const line =
     'the broker goes on without this metrics listener: cannot listen on 10.0.1.12:9404 (EADDRINUSE)'
