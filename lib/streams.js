@@ -1014,7 +1014,7 @@ function columnTypeCheck(topic) {
     const types3 = /* @__PURE__ */ new Map();
     let common;
     function warn(column, problem) {
-      if (!warned.has(column + problem)) context.warn(`reads column ${column} of topic ${topic}${problem}`);
+      if (!warned.has(column + problem)) context.warn(`gets column ${column} of topic ${topic}${problem}`);
       warned.add(column + problem);
     }
     function checkTypes(row) {
@@ -1072,7 +1072,7 @@ function withAllColumns(newest, next, isStream) {
             continue;
           filled.set(`${topic} ${column}`, false);
           context.warn(
-            `has read column ${column} as ${shown(value)} in the older events of topic ${topic}, but the table has other values, as after a rename or a changed default. Results that use this column may be wrong. table() gets the true values.`
+            `has read column ${column} as ${shown(value)} in the older events of topic ${topic}, but the table has other values, as for a nullable column with a default, a rename or a changed default. Results that use this column may be wrong. table() gets the true values.`
           );
         } else if (isEarlier && fits(value, row, absent)) {
           row[column] = structuredClone(value);

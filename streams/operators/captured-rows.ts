@@ -36,7 +36,7 @@ export function withAllColumns(newest: Newest, next: Operator, isStream: boolean
             continue
           filled.set(`${topic} ${column}`, false)
           context.warn(
-            `has read column ${column} as ${shown(value)} in the older events of topic ${topic}, but the table has other values, as after a rename or a changed default. Results that use this column may be wrong. table() gets the true values.`,
+            `has read column ${column} as ${shown(value)} in the older events of topic ${topic}, but the table has other values, as for a nullable column with a default, a rename or a changed default. Results that use this column may be wrong. table() gets the true values.`,
           )
         } else if (isEarlier && fits(value, row!, absent)) {
           row![column] = structuredClone(value)

@@ -18,7 +18,7 @@ export function columnTypeCheck(topic: string): RowCheck {
     /** The columns of all earlier rows. */
     let common: Set<string> | undefined
     function warn(column: string, problem: string): void {
-      if (!warned.has(column + problem)) context.warn(`reads column ${column} of topic ${topic}${problem}`)
+      if (!warned.has(column + problem)) context.warn(`gets column ${column} of topic ${topic}${problem}`)
       warned.add(column + problem)
     }
     function checkTypes(row: Fields): void {
