@@ -149,7 +149,7 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
   const unknown = settings.filter(({ key, isIgnored }) => isIgnored && key in (file?.broker.settings ?? {}))
   if (unknown.length > 0)
     remarks.push(
-      `status warns of ignored settings, and the brokerkit of release ${release} refuses them in cluster.yaml. To remove them: npm run provision -- set ${unknown.map(({ key }) => `${key}=`).join(' ')}`,
+      `the brokerkit of release ${release} refuses the ignored settings in cluster.yaml, and its alerts may take them for a fault. Remove them, if possible before the rollback: npm run provision -- set ${unknown.map(({ key }) => `${key}=`).join(' ')}`,
     )
   // A release without a bucket deletes nothing there.
   const risks = risksFrom(weakened.filter(({ key }) => key === 'bucket.url'))

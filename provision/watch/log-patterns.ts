@@ -44,7 +44,12 @@ export const LOG_PATTERNS: readonly LogPattern[] = [
   },
   { kind: 'settings-damaged', pattern: /^sha256sum: .*No such file|^failed to verify flags: / },
   { kind: 'port-taken', pattern: /EADDRINUSE|address already in use/i },
-  { kind: 'wrong-setting', pattern: /server\.properties(?::\d+)?: |^metrics\.listener: /, unit: BROKER_UNIT },
+  // A broker starts with a setting that it only ignores.
+  {
+    kind: 'wrong-setting',
+    pattern: /^(?!.*"msg":"setting ignored").*server\.properties(?::\d+)?: |^metrics\.listener: /,
+    unit: BROKER_UNIT,
+  },
   { kind: 'address-missing', pattern: /EADDRNOTAVAIL|cannot assign requested address/i },
   {
     kind: 'certificate-expired',

@@ -210,8 +210,8 @@ function wordsOf({ lastWords }: SeenNode['host'], unit: Unit): LogLine[] {
 
 function messageOf(line: string): string {
   const { message, fields } = parseLine(line)
-  // A client may have chosen the text of a reason. A warning names an ignored setting.
-  return errorText({ ...fields, reason: fields['warning'] }, message)
+  // A client may have chosen the text of a reason.
+  return errorText({ ...fields, reason: undefined }, message)
 }
 
 function shortened(text: string): string {

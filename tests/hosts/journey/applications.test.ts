@@ -77,8 +77,8 @@ function addStages({ world, stage, releaseInUse, rollBack }: Journey): void {
       // The changelog advises this setting. The rollback says how to remove it again.
       await operator.run('set compression.check.enable=false')
       const { stdout } = await operator.run('rollback --preview')
+      await operator.run(/before the rollback: npm run provision -- (.*)/.exec(stdout)![1]!)
       await rollBack()
-      await operator.run(/To remove them: npm run provision -- (.*)/.exec(stdout)![1]!)
       await shop.roll('former')
       await warnings.collect(world, shop.programs)
 

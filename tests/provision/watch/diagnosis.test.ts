@@ -1115,10 +1115,11 @@ test('a JSON log line is reported by its message and its error', () => {
   )
 })
 
-test('an ignored setting is named', () => {
+test('a setting that the broker only ignores, as after a rollback, is no problem', () => {
   const warning = 'server.properties:7: logger.level is unknown'
   const line = JSON.stringify({ level: 'warn', warning, msg: 'setting ignored' })
-  expect(diagnose(said(BROKER_UNIT, line))[0]!.problem).toContain(`setting ignored: ${warning}`)
+  expect(diagnose(said(BROKER_UNIT, line))).toEqual([])
+  expect(diagnose(said(BROKER_UNIT, warning))).toMatchObject([{ kind: 'wrong-setting' }])
 })
 
 test('a taken port that cost a broker only its metrics is a notice', () => {
