@@ -338,6 +338,21 @@ export class LogDirectory {
     )
   }
 
+  /**
+   * Call this when the logs are open. It writes which ends were cut, for example by a power cut, and which were removed.
+   * Otherwise the next start would take a cut end for a removed one.
+   */
+  async checkpointRecoveredEnds(): Promise<void> {
+    const logs = [...this.logs.values()]
+    const stored = (log: PartitionLog): number =>
+      this.highWatermarks.get(partitionDirectoryName(log.topic, log.partition)) ?? 0
+    const recovered = (log: PartitionLog): number =>
+      Math.max(Math.min(stored(log), log.logEndOffset), log.formerEnd)
+    if (logs.every((log) => recovered(log) === stored(log))) return
+    await this.#checkpoints.run(() => this.#writeOffsets(HIGH_WATERMARKS, logs, recovered))
+    await this.checkpoint()
+  }
+
   /** Writes a checkpoint only if it has changed, because most partitions are idle most of the time. */
   async #writeOffsets(
     name: string,

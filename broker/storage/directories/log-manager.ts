@@ -183,6 +183,8 @@ export class LogManager {
       await unlessOffline(directory.health, () => this.#adoptAll(directory))
     for (const directory of directories)
       await unlessOffline(directory.health, () => this.#replaceRemovedLogs(directory))
+    for (const directory of directories)
+      await unlessOffline(directory.health, () => directory.checkpointRecoveredEnds())
     const reasons = healths.flatMap(({ offlineReason }) => offlineReason ?? [])
     if (reasons.length === healths.length) {
       throw new Error(`no log directory can be used: ${reasons.join('; ')}`, {

@@ -29,3 +29,47 @@ test.each([
     await logs.close()
   },
 )
+
+describe('a log that ends before its high watermark', () => {
+  /** Returns files that have one record of three. The checkpoint counts all three. */
+  async function cutFiles(): Promise<CrashingFiles> {
+    const files = new CrashingFiles()
+    const logs = await openLogs('/logs', files, { bootId: 'first' })
+    await logs.confirmComplete(1)
+    const log = await logs.create('t', 0, TOPIC_ID, topicConfig)
+    await log.appendAsLeader(clientBatch(['flushed']), 0)
+    await log.flush()
+    await log.appendAsLeader(clientBatch(['b', 'c']), 0)
+    log.updateHighWatermark(3)
+    await logs.checkpointHighWatermarks()
+    const flushed = files.afterCrash(() => 0)
+    await logs.close()
+    return flushed
+  }
+
+  test.each(['stops', 'is killed'])(
+    'after a power cut does not count as removed, if the first start %s early',
+    async (end) => {
+      let files = await cutFiles()
+      const first = await openLogs('/logs', files, { bootId: 'second' })
+      expect(first.get('t', 0)).toMatchObject({ logEndOffset: 1, formerEnd: 0 })
+      if (end === 'is killed') {
+        await first.confirmComplete(2)
+        files = files.afterCrash(() => 0.999)
+      }
+      await first.close()
+      const second = await openLogs('/logs', files, { bootId: 'second' })
+      expect(second.get('t', 0)).toMatchObject({ logEndOffset: 1, formerEnd: 0 })
+      await second.close()
+    },
+  )
+
+  test('without a power cut counts as removed at each start', async () => {
+    const files = await cutFiles()
+    for (let start = 0; start < 2; start++) {
+      const logs = await openLogs('/logs', files, { bootId: 'first' })
+      expect(logs.get('t', 0)).toMatchObject({ logEndOffset: 1, formerEnd: 3 })
+      await logs.close()
+    }
+  })
+})
