@@ -199,7 +199,7 @@ export class LogDirectory {
   async makePartition(at: TopicPartition, topicId: string): Promise<void> {
     const name = partitionDirectoryName(at.topic, at.partition)
     if (this.#offsetsAtStart().some((offsets) => offsets.has(name))) this.forget(name)
-    // After a crash, the start offset of an earlier log of this name would hide the first records of this one.
+    // After a crash, the offsets of an earlier log of this name would hide records of this one, or report them as removed.
     if (this.#forgottenOnDisk < this.#forgotten) await this.checkpoint()
     return this.makeDirectory(this.partitionPath(at), topicId)
   }
@@ -324,9 +324,17 @@ export class LogDirectory {
       const compacted = logs.filter((log) => log.compactedUpTo > 0)
       await this.#writeOffsets(COMPACTION_ENDS, compacted, (log) => log.compactedUpTo)
       await this.#writeOffsets(PARTITIONS, logs, (log) => `${log.topicId} ${startOnDisk(log)}`)
+      if (this.#forgottenOnDisk < forgotten) await this.#dropForgottenHighWatermarks()
       this.#forgottenOnDisk = forgotten
     })
     return this.#queuedCheckpoint
+  }
+
+  /** Keeps the other values, because a log does not know its high watermark until its partition has set it. */
+  async #dropForgottenHighWatermarks(): Promise<void> {
+    const stored = this.#readOffsets(HIGH_WATERMARKS)
+    if (stored.keys().every((name) => this.logs.has(name))) return
+    await this.#writeOffsets(HIGH_WATERMARKS, [...this.logs.values()], (log) => offsetIn(stored, log))
   }
 
   /** Writes the current high watermarks of all logs. */
@@ -344,8 +352,7 @@ export class LogDirectory {
    */
   async checkpointRecoveredEnds(): Promise<void> {
     const logs = [...this.logs.values()]
-    const stored = (log: PartitionLog): number =>
-      this.highWatermarks.get(partitionDirectoryName(log.topic, log.partition)) ?? 0
+    const stored = (log: PartitionLog): number => offsetIn(this.highWatermarks, log)
     const recovered = (log: PartitionLog): number =>
       Math.max(Math.min(stored(log), log.logEndOffset), log.formerEnd)
     if (logs.every((log) => recovered(log) === stored(log))) return
@@ -424,6 +431,10 @@ export class LogDirectory {
     await this.#checkpoints.close()
     this.abandon()
   }
+}
+
+function offsetIn(checkpoint: ReadonlyMap<string, number>, { topic, partition }: TopicPartition): number {
+  return checkpoint.get(partitionDirectoryName(topic, partition)) ?? 0
 }
 
 /** The first offset that the disk has or lacks. -1 if that is only a suspicion. */

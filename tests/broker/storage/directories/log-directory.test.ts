@@ -7,28 +7,30 @@ const topicConfig = storageConfig.topic(new Map())
 test.each([
   ['in the same run of the broker', false],
   ['after a crash', true],
-])(
-  'a topic that is created again %s does not get the start offset of the old one',
-  async (_when, crashes) => {
-    let files = new CrashingFiles()
-    let logs = await openLogs('/logs', files)
-    const killAndStart = async (): Promise<void> => {
-      files = files.afterCrash(() => 0.999)
-      await logs.close()
-      logs = await openLogs('/logs', files)
-    }
-    const old = await logs.create('t', 0, TOPIC_ID, topicConfig)
-    await old.appendAsLeader(clientBatch(['a', 'b', 'c']), 0)
-    await old.raiseLogStartOffset(2)
-    await logs.delete('t', 0)
-    if (crashes) await killAndStart()
-    const log = await logs.create('t', 0, NEW_TOPIC_ID, topicConfig)
-    await log.appendAsLeader(clientBatch(['kept']), 0)
-    await killAndStart()
-    expect(valuesOf(logs.get('t', 0)!)).toEqual([{ offset: 0, value: 'kept' }])
+])('a topic that is created again %s does not get the offsets of the old one', async (_when, crashes) => {
+  let files = new CrashingFiles()
+  let logs = await openLogs('/logs', files)
+  const killAndStart = async (): Promise<void> => {
+    files = files.afterCrash(() => 0.999)
     await logs.close()
-  },
-)
+    logs = await openLogs('/logs', files)
+  }
+  const old = await logs.create('t', 0, TOPIC_ID, topicConfig)
+  await old.appendAsLeader(clientBatch(['a', 'b', 'c']), 0)
+  const other = await logs.create('other', 0, TOPIC_ID, topicConfig)
+  await other.appendAsLeader(clientBatch(['a']), 0)
+  for (const each of [old, other]) each.updateHighWatermark(each.logEndOffset)
+  await logs.checkpointHighWatermarks()
+  await old.raiseLogStartOffset(2)
+  await logs.delete('t', 0)
+  if (crashes) await killAndStart()
+  const log = await logs.create('t', 0, NEW_TOPIC_ID, topicConfig)
+  await log.appendAsLeader(clientBatch(['kept']), 0)
+  await killAndStart()
+  expect(valuesOf(logs.get('t', 0)!)).toEqual([{ offset: 0, value: 'kept' }])
+  expect([logs.highWatermark('t', 0), logs.highWatermark('other', 0)]).toEqual([0, 1])
+  await logs.close()
+})
 
 describe('a log that ends before its high watermark', () => {
   /** Returns files that have one record of three. The checkpoint counts all three. */
