@@ -318,7 +318,7 @@ export class Backup {
       isFinal: true,
       onDamage() {},
     })
-    const isDone = (): boolean => running.chore.manifest?.state === 'final'
+    const isDone = (): boolean => running.chore.isFinished
     for (let leftMs = FINAL_UPLOADS_MS; leftMs > 0 && !isDone() && !signal.aborted; leftMs -= LOOK_EVERY_MS) {
       await clock.sleep(LOOK_EVERY_MS, signal).catch(() => {})
     }

@@ -77,6 +77,7 @@ export class PartitionBackup implements Chore {
   /** Compaction has removed the batch that would show whether the bucket has this log's history. A new copy settles that. */
   #isInDoubt = false
   #wasLeftOut = false
+  #isPurged = false
   /** Erasure makes one new copy in an interval, and one after each claim. */
   #erasesFromMs = 0
   #damage: { readonly offset: number; readonly sinceMs: number } | undefined
@@ -96,6 +97,11 @@ export class PartitionBackup implements Chore {
   /** What this leader wrote last. It has only records of this leader's log. */
   get manifest(): Manifest | undefined {
     return this.#claim?.manifest
+  }
+
+  /** Whether the bucket needs nothing more of this deleted topic. */
+  get isFinished(): boolean {
+    return this.#isPurged || this.manifest?.state === 'final'
   }
 
   /** Where the log stands now. Undefined until this leader knows the history that the bucket has. */
@@ -181,7 +187,7 @@ export class PartitionBackup implements Chore {
   }
 
   async step(): Promise<boolean> {
-    if (this.manifest?.state === 'final') return false
+    if (this.isFinished) return false
     const claim = await this.#claimed()
     const hasUploaded =
       (await this.#advance(claim)) ||
@@ -200,7 +206,7 @@ export class PartitionBackup implements Chore {
   }
 
   async #claimed(): Promise<Claim> {
-    const { store, clock, signal } = this.#options
+    const { store, clock, signal, isFinal } = this.#options
     const lasts = clock.monotonicMs() < this.#claimEndsMs || this.#newCopy !== undefined
     if (this.#claim?.isLost === false && lasts && this.#wasLeftOut === this.#isLeftOut) return this.#claim
     this.#newCopy = undefined
@@ -209,11 +215,19 @@ export class PartitionBackup implements Chore {
     const isFirst = this.#claim === undefined
     let formerEnd = Infinity
     const fit = (found: Manifest | undefined) => {
+      this.#isPurged = isFinal && (found === undefined ? !isFirst : found.state === 'purged')
+      if (this.#isPurged) throw new BucketError('this deleted topic was purged before its last upload')
       formerEnd = found === undefined || isWithoutBackup(found.topic) ? Infinity : found.endOffset
       return this.#plan(() => this.#fit(found))
     }
     this.#claimEndsMs = this.#erasesFromMs = 0
-    this.#claim = await Claim.take(store, this.#claimant, fit, { signal }, this.manifest)
+    this.#claim = await Claim.take(
+      store,
+      this.#claimant,
+      fit,
+      { signal },
+      isFinal ? undefined : this.manifest,
+    )
     this.#claimEndsMs = clock.monotonicMs() + CLAIM_LASTS_MS
     // Followers keep no deleted records. So a gap at a change of leader is no sign of a backup that is failing.
     this.#noteGap(formerEnd, this.#claim.manifest.endOffset, !isFirst)

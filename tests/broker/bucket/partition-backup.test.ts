@@ -1,11 +1,12 @@
 import assert from 'node:assert'
 
 import { Claim } from '../../../broker/bucket/claim.ts'
+import { manifestsOf, purgeTopic } from '../../../broker/bucket/deletions.ts'
 import { encodeDocument } from '../../../broker/bucket/documents.ts'
 import { manifestKey, segmentKey } from '../../../broker/bucket/layout.ts'
 import { MAX_SET_ASIDE } from '../../../broker/bucket/grace.ts'
 import { isTail } from '../../../broker/bucket/manifest-changes.ts'
-import { bytesOf, type Manifest } from '../../../broker/bucket/manifest.ts'
+import { bytesOf, type Manifest, replaceManifest } from '../../../broker/bucket/manifest.ts'
 import { BucketError } from '../../../broker/bucket/object-store.ts'
 import { PartitionBackup } from '../../../broker/bucket/partition-backup.ts'
 import { MIN_SEGMENT_BYTES, uploadFrom } from '../../../broker/bucket/upload-plan.ts'
@@ -50,7 +51,7 @@ class Replica extends CompactedLog {
     this.bucket = new MemoryBucket(other?.bucket.objects)
   }
 
-  lead(leaderEpoch: number, clusterId = CLUSTER_ID): this {
+  lead(leaderEpoch: number, clusterId = CLUSTER_ID, isFinal = false): this {
     this.log.assignEpoch(leaderEpoch, this.log.logEndOffset)
     const { config, files, totals } = this
     this.backup = new PartitionBackup({
@@ -65,7 +66,7 @@ class Replica extends CompactedLog {
       signal: new AbortController().signal,
       source: () => ({ log: this.log, segments: this.log.segments() }),
       topic: () => TOPIC,
-      isFinal: false,
+      isFinal,
       onDamage: (offset) => this.damages.push(offset),
     })
     return this
@@ -613,3 +614,20 @@ describe('a compacted log', () => {
     expect(one.inBucket).toEqual(one.inLog)
   })
 })
+
+test.each(['has begun', 'is complete'])(
+  'the last uploads of a deleted topic end if its purge %s',
+  async (progress) => {
+    const one = await leader()
+    await one.write(2)
+    const { backup, bucket } = one.lead(1, CLUSTER_ID, true)
+    expect(await backup.step()).toBe(true)
+    const [found] = await manifestsOf(bucket, TOPIC_ID)
+    if (progress === 'is complete') await purgeTopic(bucket, TOPIC_ID, [found!])
+    else await replaceManifest(bucket, found, { ...found!.value, state: 'purged' })
+    const before = new Map(bucket.objects)
+    for (let attempt = 0; attempt < 5; attempt++) await backup.step().catch(() => {})
+    expect(bucket.objects).toEqual(before)
+    expect(backup.isFinished).toBe(true)
+  },
+)
