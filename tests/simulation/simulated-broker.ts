@@ -59,6 +59,7 @@ export class SimulatedBroker {
   /** Whether the machine has lost data, and not all replicas have been in sync since. */
   isHarmed = false
   onPowerCut: (() => void) | undefined
+  onStart: (() => void) | undefined
 
   /** Returns the brokers of one machine. */
   static ofNode(node: number, processes: number, cluster: SimulatedCluster): SimulatedBroker[] {
@@ -119,6 +120,7 @@ export class SimulatedBroker {
     const first = this.machine[0]!
     if (this !== first && !first.isServing) return first.start()
     for (const extra of this.extras) extra.kill()
+    this.onStart?.()
     const { world, network, quorum, story, truncations, bucket, settings } = this.#cluster
     network.powerOn(this.host)
     const process = this.#newProcess()

@@ -107,6 +107,10 @@ export class Simulation extends Cluster {
           this.#movedMs.set(broker.id, this.world.nowMs)
         this.#checkDeletion(broker, to)
       }
+      // Recovery cuts a log at a damaged batch. Nothing is promised if that is the only in-sync copy (docs/what-you-can-lose.md).
+      broker.onStart = () => {
+        if (this.#rot === undefined && this.#holdsAlone(broker.node)) broker.disk.forgetDamages()
+      }
     }
     options.plant?.(this)
   }
