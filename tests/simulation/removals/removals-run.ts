@@ -238,6 +238,9 @@ export class RemovalsRun extends Cluster {
   /** The checkpoints are the evidence. After a kill, they do not have the last offsets. */
   #mustBeAlerted(topic: string, what: string, offset?: number): void {
     const { topShare, when } = this.#removal
+    // The bucket may have all earlier records of a tiered topic, so that nothing is known to be lost.
+    if (when.endsWith('killed') && topic === 'tiered' && !this.#remover.wasCheckpointed(topic, offset!))
+      return
     const names = (alert: { offset: number; endOffset: number }): boolean =>
       offset === undefined ||
       !when.endsWith('stopped') ||

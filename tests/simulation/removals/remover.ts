@@ -33,9 +33,12 @@ export const RULES = {
 
 export type RuleName = keyof typeof RULES
 
+/** `known` is the high watermark that the broker's checkpoint had. */
+type Range = [from: number, to: number, known: number]
+
 export class Remover {
   /** The offsets of the removed segments, by partition. */
-  readonly #removed = new Map<string, [from: number, to: number][]>()
+  readonly #removed = new Map<string, Range[]>()
   readonly #cluster: Cluster
   readonly #lastOf: (topic: string) => number
 
@@ -52,6 +55,12 @@ export class Remover {
   wasRemoved(topic: string, offset?: number): boolean {
     const ranges = this.#removed.get(`${topic}-0`) ?? []
     return ranges.some(([from, to]) => offset === undefined || (from <= offset && offset < to))
+  }
+
+  /** Whether a broker that has lost this offset had a checkpoint after it. */
+  wasCheckpointed(topic: string, offset: number): boolean {
+    const ranges = this.#removed.get(`${topic}-0`) ?? []
+    return ranges.some(([from, to, known]) => from <= offset && offset < Math.min(to, known))
   }
 
   /** `topShare`: the share of the log directories' own files that go too. */
@@ -74,7 +83,7 @@ export class Remover {
         const ranges = gone
           .filter((file) => /\.log(\.swap)?$/.test(file))
           .map(baseOf)
-          .map((from): [number, number] => [from, bases.find((base) => base > from) ?? this.endOf(topic)])
+          .map((from): Range => [from, bases.find((base) => base > from) ?? this.endOf(topic), known])
         this.#removed.set(`${topic}-0`, [...(this.#removed.get(`${topic}-0`) ?? []), ...ranges])
         for (const file of rule === 'the folders' ? [folder] : gone) disk.wipe(file)
         story.tell('FAULT', `broker ${id} loses of ${folder} (segments ${bases.join()}): ${names(gone)}`)
