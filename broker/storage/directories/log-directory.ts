@@ -63,6 +63,7 @@ export class LogDirectory {
   /** Releases before 0.6 do not update this checkpoint, so it may be outdated after a rollback. */
   readonly noted: Map<string, { readonly topicId: string; readonly localStartOffset: number }>
   readonly #mayHaveLostWrites: boolean
+  readonly #hadStartOffsets: boolean
   readonly #files: Files
   readonly #logger: Logger
   readonly #lock: DirectoryLock
@@ -121,6 +122,7 @@ export class LogDirectory {
     })
     // If the recovery points were removed, any gap would look like that of a power cut.
     this.#mayHaveLostWrites = this.completeness.since === undefined && this.#has(RECOVERY_POINTS)
+    this.#hadStartOffsets = this.#has(START_OFFSETS)
     o.files.remove(mark)
   }
 
@@ -139,7 +141,7 @@ export class LogDirectory {
   evidenceOf(name: string): Omit<Evidence, 'isReplicated'> {
     const local = this.noted.get(name)?.localStartOffset
     return {
-      startOffset: local === -1 ? 'unknown' : this.startOffsets.get(name),
+      startOffset: local === -1 || !this.#hadStartOffsets ? 'unknown' : this.startOffsets.get(name),
       localStartOffset: local === -1 ? undefined : local,
       endOffset: Math.max(this.recoveryPoints.get(name) ?? 0, this.highWatermarks.get(name) ?? 0),
       mayHaveLostWrites: this.#mayHaveLostWrites,

@@ -38,7 +38,7 @@ import { MAX_RELATIVE_OFFSET } from '../segment/batch-scanner.ts'
 
 /** What a log directory knows about a log, apart from the log's own files. */
 export interface Evidence {
-  /** The first offset on the disk. `unknown`: an earlier start has found no evidence. */
+  /** The first offset on the disk. `unknown`: the checkpoint is gone, or was at an earlier start. */
   readonly startOffset: number | 'unknown' | undefined
   /** The same, but only if it is valid for a tiered log too. */
   readonly localStartOffset: number | undefined

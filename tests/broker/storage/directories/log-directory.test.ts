@@ -75,3 +75,22 @@ describe('a log that ends before its high watermark', () => {
     }
   })
 })
+
+test('a removed first segment stays missing if the checkpoints are removed before each start', async () => {
+  const files = new CrashingFiles()
+  const open = () => openLogs('/logs', files, { replicasOf: () => [1, 2] })
+  const remove = (folder: string, pattern: RegExp): void => {
+    for (const { name } of files.list(folder)) if (pattern.test(name)) files.remove(`${folder}/${name}`)
+  }
+  let logs = await open()
+  const log = await logs.create('t', 0, TOPIC_ID, storageConfig.topic(new Map([['segment.ms', '1']])))
+  for (const timestamp of [1000, 2000]) await log.appendAsLeader(clientBatch(['a'], timestamp), 0)
+  await logs.close()
+  remove('/logs/t-0', /0{20}|checkpoint/)
+  for (let start = 0; start < 2; start++) {
+    remove('/logs', /checkpoint/)
+    logs = await open()
+    expect(logs.get('t', 0)!.missing.all).toEqual([{ from: 0, to: 1, isProven: false }])
+    await logs.close()
+  }
+})
