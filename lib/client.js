@@ -6782,7 +6782,7 @@ var Transactions = class {
   #failure;
   /** The coordinator may know of the transaction. */
   #hasBegun = false;
-  /** Records have failed, so the sequences have gaps. */
+  /** Records have failed, so the sequences have gaps. Or an EndTxn may still arrive, and would end the next transaction. */
   #needsEpoch = false;
   #added = /* @__PURE__ */ new Set();
   #toAdd = /* @__PURE__ */ new Set();
@@ -6909,14 +6909,17 @@ var Transactions = class {
   async #endAtCoordinator(committed) {
     const request = { ...this.#signature(), committed };
     const versions = this.#version === 2 ? { minVersion: 5 } : { maxVersion: 4 };
+    let unanswered = 0;
     const next = await this.#ask("EndTxn", async (coordinator) => {
+      unanswered += 1;
       const response = await coordinator.request(EndTxn, request, versions);
+      unanswered -= 1;
       if (errorOf(response)?.error !== "INVALID_TXN_STATE") return checked(response);
       if (!committed && this.#version === 1) return response;
       if (!committed || this.#version === 1) throw errorOf(response);
       const why = `It may have been open for more than ${this.#settings.transactionTimeoutMs} ms.`;
       throw new KafkaError("TRANSACTION_ABORTABLE", `The coordinator has aborted the transaction. ${why}`);
-    });
+    }).finally(() => this.#needsEpoch ||= unanswered > 0);
     if (this.#version === 2) this.#identity = next;
   }
   /** The first call fences earlier producers, and ends the transaction that they have left open. */

@@ -77,7 +77,7 @@ export class Transactions implements Session {
   #failure: KafkaError | undefined
   /** The coordinator may know of the transaction. */
   #hasBegun = false
-  /** Records have failed, so the sequences have gaps. */
+  /** Records have failed, so the sequences have gaps. Or an EndTxn may still arrive, and would end the next transaction. */
   #needsEpoch = false
   readonly #added = new Set<PartitionQueue>()
   readonly #toAdd = new Set<PartitionQueue>()
@@ -222,8 +222,11 @@ export class Transactions implements Session {
   async #endAtCoordinator(committed: boolean): Promise<void> {
     const request = { ...this.#signature(), committed }
     const versions = this.#version === 2 ? { minVersion: 5 } : { maxVersion: 4 }
+    let unanswered = 0
     const next = await this.#ask('EndTxn', async (coordinator) => {
+      unanswered += 1
       const response = await coordinator.request(EndTxn, request, versions)
+      unanswered -= 1
       if (errorOf(response)?.error !== 'INVALID_TXN_STATE') return checked(response)
       // If no partition could be added, the coordinator has nothing to abort.
       if (!committed && this.#version === 1) return response
@@ -231,7 +234,7 @@ export class Transactions implements Session {
       // An abort gets the epoch that the coordinator's own abort has begun.
       const why = `It may have been open for more than ${this.#settings.transactionTimeoutMs} ms.`
       throw new KafkaError('TRANSACTION_ABORTABLE', `The coordinator has aborted the transaction. ${why}`)
-    })
+    }).finally(() => (this.#needsEpoch ||= unanswered > 0))
     if (this.#version === 2) this.#identity = next
   }
 

@@ -1,6 +1,7 @@
 /** Transactions in both versions of the protocol, against a real broker. A proxy in between loses and refuses requests. */
 import { Consumer } from '../../../client/consumer/consumer.ts'
 import type { Producer, ProducerOptions } from '../../../client/producer/producer.ts'
+import { EndTxn } from '../../../common/protocol/apis/end-txn.ts'
 import { randomFrom } from '../../support/seeded-random.ts'
 import { isSoak } from '../../support/soak.ts'
 import { waitUntil } from '../../support/wait-until.ts'
@@ -135,6 +136,23 @@ describe.each([1, 2] as const)('in version %i', (maxTransactionVersion) => {
     await producer.commit()
     await producer.transaction(() => producer.write({ topic, value: 'next' }))
     await expectCommitted(topic, ['v', 'next'])
+  })
+
+  test('a commit that was sent again cannot end the next transaction if the first request arrives late', async () => {
+    const [topic, producer] = await start()
+    scene.meddler.plan('EndTxn', 'lose the request')
+    await producer.transaction(() => producer.write({ topic, value: 'first' }))
+    await producer.begin()
+    await producer.send({ topic, value: 'aborted' })
+    const { producerId, producerEpoch } = scene.meddler.batches[0]!
+    const late = { transactionalId: topic, producerId, producerEpoch, committed: true }
+    await scene.admin.withCoordinator('transaction', topic, (address) =>
+      scene.admin.connection(address).request(EndTxn, late, { maxVersion: 3 + maxTransactionVersion }),
+    )
+    await producer.abort()
+    await producer.transaction(() => producer.write({ topic, value: 'next' }))
+    await expectCommitted(topic, ['first', 'next'])
+    expect(scene.meddler.batches[1]!.producerEpoch).toBe(producerEpoch + 1)
   })
 
   test('a newer producer fences the older one, and aborts its transaction', async () => {
