@@ -83,7 +83,9 @@ export const fetch: Handler<typeof Fetch> = async (request, context) => {
     const throttleTimeMs = throttleTime(looked.outcomes, reader, context)
     if (throttleTimeMs > 0) return { throttleTimeMs, errorCode: 0, sessionId: round.putOff(), responses: [] }
     countThrottled(looked.targets, looked.outcomes, reader, context)
-    return answer(round, looked, reader, context)
+    // The metadata may not have a new broker yet. It must not copy records without learning of a doubt about the time.
+    const isBroker = reader.replica !== undefined && request.senderTimeMs !== -1
+    return { ...answer(round, looked, reader, context), senderTimeMs: isBroker ? context.clock.tell() : -1 }
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error
     return { throttleTimeMs: 0, errorCode: error.code, responses: [] }
@@ -224,9 +226,7 @@ function answer(
   })
   // Followers know the brokers' addresses from the metadata.
   const nodeEndpoints = reader.replica === undefined ? leaderEndpoints(leaderIds, context) : []
-  const isBroker = reader.replica !== undefined && context.metadata.image.brokers.has(reader.replica.id)
-  const senderTimeMs = isBroker ? context.clock.tell() : -1
-  return { throttleTimeMs: 0, errorCode: 0, sessionId: round.end(), responses, nodeEndpoints, senderTimeMs }
+  return { throttleTimeMs: 0, errorCode: 0, sessionId: round.end(), responses, nodeEndpoints }
 }
 
 function count({ knownName }: FetchTarget, outcome: FetchOutcome, { traffic, client }: RequestContext): void {

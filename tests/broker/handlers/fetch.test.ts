@@ -383,6 +383,12 @@ test('refuses a follower with an old broker epoch', async () => {
   expect(errorName(response.errorCode ?? 0)).toBe('STALE_BROKER_EPOCH')
 })
 
+test('tells its time to a new broker that its metadata does not have yet, but not to a consumer', async () => {
+  const asked = request([{}], { replicaState: { replicaId: 7, replicaEpoch: 1 }, senderTimeMs: 0 })
+  expect((await ask(asked, 17)).senderTimeMs).toBeGreaterThanOrEqual(0)
+  expect((await ask(request([{}], { senderTimeMs: 0 }), 17)).senderTimeMs).toBe(-1)
+})
+
 describe('read_committed', () => {
   const tx = { producerId: 7, sequence: 0, isTransactional: true }
 
