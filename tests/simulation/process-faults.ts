@@ -43,7 +43,10 @@ function stop(ground: Ground, victims: readonly SimulatedBroker[]): Begun | unde
   const broker = runningOne(ground, victims)
   if (broker === undefined) return undefined
   broker.stop()
+  const { startedMs } = broker
   const start = (): void => {
+    // Another fault has started it. Whoever stops it next must find it stopped.
+    if (broker.startedMs !== startedMs) return
     if (broker.isRunning) ground.world.after(LOOK_AGAIN_MS, start)
     else broker.start()
   }
