@@ -166,6 +166,8 @@ export class Chaos {
       if (this.#o.double && chosen[0]!.alone !== true) {
         const second = bag.findLastIndex(({ alone }) => alone !== true)
         if (second >= 0) chosen.push(...bag.splice(second, 1))
+        // During another fault, the quorum's leader may not say in time that it leads.
+        if (chosen[1]?.name.startsWith('quorum-')) chosen.reverse()
       }
       await this.#suffer(chosen)
       await sleep(CALM_MS)
