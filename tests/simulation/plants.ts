@@ -193,7 +193,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   /** Brokers treat the topic as deleted, although no client has deleted it. */
   'the quorum loses a topic': ({ quorum, world }) => {
-    world.after(10_000, () => {
+    world.after(3_000, () => {
       quorum.commit({ conditions: [], changes: [{ key: topicKey('steady'), value: null }] })
     })
   },
