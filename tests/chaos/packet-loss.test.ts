@@ -16,7 +16,7 @@ async function lostBy(direction: Direction, reach: Reach): Promise<string[]> {
   const mend = await cutOff(network, 1, [1, 2, 3], direction, reach)
   const lost = commands.splice(0)
   await mend()
-  const undone = lost.map((command) => command.replace('replace', 'delete').replace(/ lladdr.*/, ''))
+  const undone = lost.map((command) => command.replace('replace', 'flush').replace(/ lladdr \S+/, ''))
   expect(commands).toEqual(undone)
   return lost.map((command) => command.replace(/neighbour replace (.*?) dev .*/, '$1'))
 }

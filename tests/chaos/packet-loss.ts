@@ -37,6 +37,7 @@ export async function cutOff(
     network.ip(from, `neighbour ${what} ${network.addressOf(to)} dev ${network.deviceOf(from)}${how}`)
   for (const [from, to] of lost) await neighbour(from, to, ['replace', ` lladdr ${NOBODY} nud permanent`])
   return async () => {
-    for (const [from, to] of lost) await neighbour(from, to, ['delete'])
+    // Unlike `delete`, this succeeds if a second cut has removed the entry already.
+    for (const [from, to] of lost) await neighbour(from, to, ['flush', ' nud permanent'])
   }
 }
