@@ -156,18 +156,19 @@ function checkLookups(log: PartitionLog, batches: readonly BatchView[]): void {
 
 /**
  * Producers and transactions must match all batches up to the log end offset. If the crash took the snapshot
- * that covered removed batches, they must match the remaining batches.
+ * that covered removed batches, they must match the batches that were left at that time.
  */
 function checkProducers({ batches }: CrashWorkload, log: PartitionLog, found: readonly BatchView[]): void {
   const { logStartOffset, logEndOffset } = log
   const history = batches.filter(({ lastOffset }) => lastOffset < logEndOffset)
-  const all = replay(history)
-  const there = replay(history.filter(({ lastOffset }) => lastOffset >= log.firstSegmentOffset))
+  const replays = [...history.map(({ lastOffset }) => lastOffset), log.firstSegmentOffset]
+    .filter((from) => from <= log.firstSegmentOffset)
+    .map((from) => replay(history.filter(({ lastOffset }) => lastOffset >= from)))
   const actual = log.producers.active()
   for (const producer of actual) {
     assertOneOf(
       producer,
-      [all, there].map(({ producers }) => producers.get(producer.producerId)),
+      replays.map(({ producers }) => producers.get(producer.producerId)),
     )
   }
   const missing = found.filter(
@@ -182,7 +183,7 @@ function checkProducers({ batches }: CrashWorkload, log: PartitionLog, found: re
   )
   assertOneOf(
     log.abortedTransactions(logStartOffset, logEndOffset),
-    [all, there].map(({ aborted }) => aborted.filter(({ lastOffset }) => lastOffset >= logStartOffset)),
+    replays.map(({ aborted }) => aborted.filter(({ lastOffset }) => lastOffset >= logStartOffset)),
   )
 }
 
