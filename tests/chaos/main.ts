@@ -135,6 +135,10 @@ async function runChaos(options: Options, folder: string, cluster: ChaosCluster)
     folder,
     say: console.log,
   }
+  // KafkaJS leaves a rejection unhandled if its InitProducerId times out.
+  process.on('unhandledRejection', (error) => {
+    if ((error as Error | undefined)?.name !== 'KafkaJSRequestTimeoutError') throw error
+  })
   try {
     sayWhat(chaosOptions, options)
     const result = await new Chaos(chaosOptions).run()
