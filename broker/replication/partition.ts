@@ -314,7 +314,13 @@ export class Partition {
     this.#endLeadership()
     await this.#writes.settled()
     // No in-sync replica has more. The lost offsets are not used again, because consumers may have committed them.
-    if (this.log.formerEnd > this.log.logEndOffset) await this.log.skipTo(this.log.formerEnd, -1, true)
+    if (this.log.formerEnd > this.log.logEndOffset) {
+      this.#logger.warn(
+        { endOffset: this.log.formerEnd },
+        'the last segments were removed. The log continues at endOffset. If the broker was killed, later records may be lost too. See docs/runbooks/removed-files.md',
+      )
+      await this.log.skipTo(this.log.formerEnd, -1, true)
+    }
     this.log.formerEnd = 0
     this.log.assignEpoch(state.leaderEpoch, this.log.logEndOffset)
     this.#leadership = new Leadership(state, {

@@ -225,7 +225,6 @@ export class PartitionLog {
     const { epochs, isLost } = LeaderEpochs.open(files, directory)
     this.#epochs = epochs
     this.#snapshots = new ProducerSnapshots(files, directory, logger)
-    this.#removals = new RemovalCheckpoint(options)
     this.copies = new LogCopies(clock)
     this.#dataKeys = files.readFile(`${directory}/${DATA_KEYS_FILE}`)?.toString()
     this.sealing = options.sealingOf?.(this, this.#dataKeys) ?? NO_SEALING
@@ -261,6 +260,8 @@ export class PartitionLog {
     const endOffset = this.#segments.active.endOffset
     // The log has lost its end, so the old value says nothing about the records that will be written there.
     this.#compactedUpTo = options.compactedUpTo > endOffset ? 0 : options.compactedUpTo
+    const compactedUpTo = Math.min(options.compactedUpTo, endOffset)
+    this.#removals = new RemovalCheckpoint({ ...options, compactedUpTo })
     this.producers = new LogProducers({
       pool,
       state: () => this.#writer.producers,

@@ -1,6 +1,6 @@
 /**
  * Stores the offset below which compaction has removed tombstones or transaction markers from a log. The file
- * `removal-checkpoint` has one line with the offset. If it is missing, none were removed.
+ * `removal-checkpoint` has one line with the offset. The first compaction writes it.
  *
  * A replica that has older records may have missed these tombstones and markers. It would keep the deleted records,
  * and show ended transactions as open.
@@ -23,7 +23,7 @@ export interface RemovalCheckpointOptions {
   readonly health: DirectoryHealth
   /** The directory of the partition. */
   readonly directory: string
-  /** Compaction has removed nothing after this offset. It is used if the file is damaged. */
+  /** Compaction has removed nothing after this offset. It is used if the file is damaged or missing. */
   readonly compactedUpTo: number
 }
 
@@ -33,20 +33,23 @@ export class RemovalCheckpoint {
   #offset: number
   /** The offset in the file. */
   #saved: number
+  #hasFile: boolean
 
   constructor(options: RemovalCheckpointOptions) {
     this.#options = options
     this.#path = `${options.directory}/${FILE}`
-    this.#saved = this.#read()
+    const stored = this.#read()
+    this.#hasFile = stored !== undefined
+    this.#saved = stored ?? options.compactedUpTo
     this.#offset = this.#saved
   }
 
-  #read(): number {
+  #read(): number | undefined {
     try {
       const [line] = readCheckpoint(this.#options.files, this.#path, 1)
-      return line === undefined ? 0 : checkpointNumber(line[0]!, this.#path)
+      return line === undefined ? undefined : checkpointNumber(line[0]!, this.#path)
     } catch (error) {
-      if (error instanceof CorruptCheckpointError) return this.#options.compactedUpTo
+      if (error instanceof CorruptCheckpointError) return undefined
       throw error
     }
   }
@@ -75,10 +78,11 @@ export class RemovalCheckpoint {
 
   /** Call this before anything is removed. Wait for one call before you make the next. */
   async save(): Promise<void> {
-    if (this.isSaved) return
+    if (this.isSaved && this.#hasFile) return
     const offset = this.#offset
     const { files, health } = this.#options
     await health.repeatable(this.#path, () => writeCheckpoint(files, this.#path, [[offset]]))
     this.#saved = offset
+    this.#hasFile = true
   }
 }

@@ -57,6 +57,8 @@ export class RemovalsRun extends Cluster {
   readonly #alerts: { topic: string; offset: number; endOffset: number }[] = []
   /** The topics with missing offsets that may not have been removed. They get a warning, but no alert. */
   readonly #suspected = new Set<string>()
+  /** The topics whose leader has warned that it has lost its last files. */
+  readonly #lostEnds = new Set<string>()
   /** The offsets that a broker had not flushed when it lost power. */
   readonly #unflushed: { id: number; topic: string; from: number; to: number }[] = []
   /** Each group commits once. */
@@ -86,8 +88,9 @@ export class RemovalsRun extends Cluster {
     })
     this.story.onLog = (message, fields) => {
       if (message.startsWith('records are lost')) this.#alerts.push(fields as never)
-      if (message.startsWith('no replica has these offsets'))
-        this.#suspected.add((fields as { topic: string }).topic)
+      const { topic } = fields as { topic: string }
+      if (message.startsWith('no replica has these offsets')) this.#suspected.add(topic)
+      if (message.startsWith('the last segments were removed')) this.#lostEnds.add(topic)
     }
     plant?.(this)
   }
@@ -221,9 +224,8 @@ export class RemovalsRun extends Cluster {
 
   async #check(ledger: Ledger): Promise<void> {
     const { name, acknowledged } = ledger
-    const { rules, topShare, hasLaggard } = this.#removal
-    const mayKeepDeletedKeys = hasLaggard && this.#remover.hasRemovedRemovalCheckpoint
-    const wrong = (await ledger.wrong()).filter(({ value }) => value !== undefined || !mayKeepDeletedKeys)
+    const { rules, topShare } = this.#removal
+    const wrong = await ledger.wrong()
     // No disk has a trace of the partition, so it begins again as after an unclean election.
     const isTraceless = topShare > 0 && rules.some((rule) => rule === 'all files' || rule === 'the folders')
     if (isTraceless && !this.#hasIntact && ledger.topic.plan.isTiered) return
@@ -246,8 +248,8 @@ export class RemovalsRun extends Cluster {
     // A log with one empty segment looks like that of a follower that was killed while it dropped its log.
     if (when.endsWith('killed') && this.#removal.rules.length > 1 && this.#suspected.has(topic)) return
     // The bucket may have all earlier records of a tiered topic, so that nothing is known to be lost.
-    if (when.endsWith('killed') && topic === 'tiered' && !this.#remover.wasCheckpointed(topic, offset!))
-      return
+    const isUnknown = topic === 'tiered' && !this.#remover.wasCheckpointed(topic, offset!)
+    if (when.endsWith('killed') && isUnknown && this.#lostEnds.has(topic)) return
     const names = (alert: { offset: number; endOffset: number }): boolean =>
       offset === undefined ||
       !when.endsWith('stopped') ||

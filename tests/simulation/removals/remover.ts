@@ -37,8 +37,6 @@ export type RuleName = keyof typeof RULES
 type Range = [from: number, to: number, known: number]
 
 export class Remover {
-  /** Whether a broker no longer knows that compaction has removed tombstones. */
-  hasRemovedRemovalCheckpoint = false
   /** The offsets of the removed segments, by partition. */
   readonly #removed = new Map<string, Range[]>()
   readonly #cluster: Cluster
@@ -82,7 +80,6 @@ export class Remover {
         const gone = files.filter(
           (file) => RULES[rule](path.basename(file), baseOf(file), segments) && !isLastTrace(file),
         )
-        this.hasRemovedRemovalCheckpoint ||= gone.some((file) => file.endsWith('/removal-checkpoint'))
         const ranges = gone
           .filter((file) => /\.log(\.swap)?$/.test(file))
           .map(baseOf)

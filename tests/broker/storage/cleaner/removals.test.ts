@@ -84,6 +84,19 @@ describe('a log', () => {
     await scene.open()
     expect(scene.log.removedUpTo).toBe(compactedUpTo)
   })
+
+  test('assumes the worst if the checkpoint was removed, but not after a compaction that removed no tombstone', async () => {
+    for (const value of ['1', '2']) await scene.append([{ key: 'a', value }])
+    await compact(scene)
+    const { compactedUpTo } = scene.log
+    await scene.close()
+    await scene.open()
+    expect([compactedUpTo > 0, scene.log.removedUpTo]).toEqual([true, 0])
+    await scene.close()
+    scene.files.remove(CHECKPOINT)
+    await scene.open()
+    expect(scene.log.removedUpTo).toBe(compactedUpTo)
+  })
 })
 
 /** Writes a key, deletes it, and compacts until the tombstone is removed or the power fails. */
