@@ -5,7 +5,7 @@
  */
 import { putFile } from '../commands/files.ts'
 import { STATE_FOLDER } from '../commands/kernel.ts'
-import { asRoot, command } from '../commands/shell.ts'
+import { asRoot, command, script } from '../commands/shell.ts'
 import type { Node } from '../hosts/node.ts'
 import { inLine } from '../operator/printable.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -80,7 +80,8 @@ export function newest(
 }
 
 export async function putRecord({ host }: Node, record: AppliedRecord): Promise<void> {
-  await host.run(asRoot(command('mkdir', '-p', STATE_FOLDER)))
+  // A script sets its own umask. The services must be able to enter the folder.
+  await host.run(asRoot(script('mkdir -p "$1"', STATE_FOLDER)))
   const stdin = `${JSON.stringify({ format: FORMAT, ...record })}\n`
   await host.run(putFile(RECORD_FILE, { owner: 'root:root', mode: '0640' }), { stdin })
   const last = record.runs.at(-1)

@@ -19,4 +19,9 @@ await describeWith(hostsWithEtcd, 'three new hosts', (needed) => {
     expect(used.ledger.acknowledged).toHaveLength(100)
     expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
   })
+
+  test('let the services into the folder of the kit, also on the hardened one', async () => {
+    const folder = 'systemctl start quorum-backup; runuser --user kafka -- ls /var/lib/brokerkit/metrics'
+    expect(await used.trial.onHost(2, folder)).toBe('backup.prom')
+  })
 })
