@@ -7,7 +7,10 @@ import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { audited } from '../hosts/audit.ts'
 import { brokerProblems, viewCluster } from '../cluster/cluster-view.ts'
+import { propertiesOn } from '../cluster/security-mode.ts'
+import { putMark } from '../commands/files.ts'
 import { asUser } from '../commands/shell.ts'
+import { securityModeOf } from '../plan/security.ts'
 import {
   foldersIn,
   repairMetaProperties,
@@ -16,7 +19,7 @@ import {
 } from '../commands/meta-properties.ts'
 import { nodesMeant, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import type { LogDirectories } from '../on-host/log-directories.ts'
-import { BROKER_UNIT, USER } from '../commands/host-layout.ts'
+import { BROKER_UNIT, SECURE_MARK, USER } from '../commands/host-layout.ts'
 import type { HostsOptions } from '../apply/planned-hosts.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -155,7 +158,11 @@ async function repair({ host }: Node, directories: readonly string[]): Promise<s
 async function moveAside(node: Node, directories: readonly string[]): Promise<string[]> {
   await node.host.run(stopUnit(BROKER_UNIT))
   const moving = asUser(USER, setAsideDirectories(directories, timestampOf(systemClock.now())))
-  return foldersIn((await node.host.run(moving)).stdout)
+  const folders = foldersIn((await node.host.run(moving)).stdout)
+  // The mark has left with the foreign records. The new ones need their own.
+  const [settings] = await propertiesOn([node])
+  if (settings && securityModeOf(settings) !== 'none') await node.host.run(putMark(SECURE_MARK, USER))
+  return folders
 }
 
 /** The files are fine. Starts the broker if it is down, and waits for it if it is still starting. */

@@ -96,7 +96,8 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
     await used.ledger.write(100)
     expect(await seenBy(token)).toHaveLength(1)
-    expect(await plan.perform(used.trial.place(), {})).toMatchObject({ exitCode: 0 })
+    const { exitCode, text } = await plan.perform(used.trial.place(), {})
+    expect(exitCode === 0 ? 'no changes' : text).toBe('no changes')
   }
 
   test('a timer backs up the quorum on each host, readable only by user kafka', async () => {
