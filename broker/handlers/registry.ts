@@ -210,6 +210,7 @@ const WITH_SHORT_LISTS: ReadonlySet<AnyApi> = new Set<AnyApi>([
   AlterShareGroupOffsets,
   DeleteRecords,
   DeleteShareGroupOffsets,
+  DescribeShareGroupOffsets,
   Fetch,
   JoinGroup,
   LeaveGroup,

@@ -9,6 +9,9 @@ import { mustOfferShareGroups } from './support/features.ts'
 import { demand } from './support/rights.ts'
 import { checkMemberId } from './support/share-request.ts'
 
+/** A subscription is sorted, assigned and stored in one turn of the event loop. */
+const MAX_TOPICS = 10_000
+
 export const shareGroupHeartbeat: Handler<typeof ShareGroupHeartbeat> = async (request, context) => {
   const { groupId, memberId, memberEpoch, rackId, subscribedTopicNames: topicNames } = request
   demand(context, 'read', 'Group', groupId)
@@ -53,6 +56,8 @@ function check({
     refuse(`the member epoch is ${memberEpoch}, and must be ${LEAVE_EPOCH} or more`)
   if (memberEpoch === JOIN_EPOCH && !subscribedTopicNames?.length)
     refuse('SubscribedTopicNames must be set in first request.')
+  if (subscribedTopicNames && subscribedTopicNames.length > MAX_TOPICS)
+    refuse(`the member subscribes to ${subscribedTopicNames.length} topics, and the limit is ${MAX_TOPICS}`)
 }
 
 export const shareGroupHeartbeatFailed: ErrorResponse<typeof ShareGroupHeartbeat> = (_request, error) => ({

@@ -23,6 +23,7 @@ const IN_EVERY_RUN = new Set([
   'admin: AlterPartitionReassignments topics',
   'admin: AlterConfigs resources.configs',
   'admin: DeleteTopics topicNames',
+  'admin: ShareGroupHeartbeat subscribedTopicNames',
   'guest: DescribeTopicPartitions topics',
   'guest: ElectLeaders topicPartitions.partitions',
 ])
