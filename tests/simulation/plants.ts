@@ -74,7 +74,16 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     void Object.defineProperty(AcknowledgementPause.prototype, 'isOn', { value: false }),
   'points forget begun commits': () =>
     replace(TransactionCoordinator.prototype, 'committing', () => () => []),
-  'a lost file deletes tiered records': () => replace(TieredStart.prototype, 'assume', () => () => {}),
+  'a lost file deletes tiered records': () => {
+    replace(TieredStart.prototype, 'assume', () => () => {})
+    // The checkpoints of the log directory would prevent the loss too.
+    replace(PartitionLog, 'open', (open) => (options) => {
+      const { topicConfig, files, directory } = options
+      const isLost =
+        topicConfig.get('remote.storage.enable') && new TieredStart(files, directory).offset === undefined
+      return open.call(PartitionLog, isLost ? { ...options, evidence: undefined } : options)
+    })
+  },
   'the bucket has no grace': ({ settings }) => {
     settings['bucket.grace.ms'] = '0'
   },
