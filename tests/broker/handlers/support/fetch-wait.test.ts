@@ -24,7 +24,8 @@ let nowMs = 0
 
 beforeEach(() => {
   clock = new ManualClock()
-  nowMs = systemClock.monotonicMs()
+  // With a fraction, adding FRESH_MS can be rounded to a little less.
+  nowMs = Math.ceil(systemClock.monotonicMs())
   jest.spyOn(systemClock, 'monotonicMs').mockImplementation(() => nowMs)
 })
 
