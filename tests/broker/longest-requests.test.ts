@@ -6,6 +6,7 @@ import { AlterClientQuotas } from '../../common/protocol/apis/alter-client-quota
 import { ApiVersions } from '../../common/protocol/apis/api-versions.ts'
 import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
 import { Metadata } from '../../common/protocol/apis/metadata.ts'
+import { ShareGroupHeartbeat } from '../../common/protocol/apis/share-group-heartbeat.ts'
 import { errorName } from '../../common/protocol/errors.ts'
 import { ADMIN, saslSettings } from '../support/logins.ts'
 import { FIRST_NAME, longestRequests } from '../support/longest-requests.ts'
@@ -90,6 +91,21 @@ test.each(cases)(
   },
   300_000,
 )
+
+test.each([
+  [10_000, 'NONE', null],
+  [10_001, 'INVALID_REQUEST', 'the member subscribes to 10001 topics, and the limit is 10000'],
+])('a member of a share group with %d topics gets %s', async (count, error, message) => {
+  const subscribedTopicNames = Array.from(
+    { length: count },
+    (_, index) => `name-${(index * 7919) % 1_000_003}`,
+  )
+  const join = { groupId: `group-of-${count}`, memberId: 'member', memberEpoch: 0, subscribedTopicNames }
+  await expectShortTurns(async () => {
+    const { errorCode, errorMessage } = await other.request(ShareGroupHeartbeat, 1, join)
+    expect([errorName(errorCode), errorMessage]).toEqual([error, message])
+  })
+})
 
 test('long requests on 60 connections share the turns', async () => {
   const topics = Array.from({ length: 8000 }, (_, index) => ({ name: `missing-${index}` }))
