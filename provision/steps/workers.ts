@@ -67,7 +67,7 @@ function files(desired: DesiredWorkers, place: HostPlace): CompanionFile[] {
           {
             name: nameOf(CONNECT_FILES.trust),
             text: desired.trust ?? trust,
-            shownAs: "the brokers' CAs",
+            shownAs: "the brokers' authorities",
           },
         ]
       : []),

@@ -31,7 +31,7 @@ export interface CompanionFile {
   readonly text: string
   /** On a host only root can read it, and systemd hands it to the service. */
   readonly isSecret?: true
-  /** A plan shows these words in the place of the lines. */
+  /** A plan shows these words in the place of the lines. They are part of the unit's digest, so other words restart the service. */
   readonly shownAs?: string
 }
 

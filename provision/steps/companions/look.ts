@@ -80,7 +80,7 @@ function giveWay({ name, unit, atStake, isDefault }: Companion, { host }: Node):
   )
 }
 
-/** If the companion is off, or the release lacks it, only its unit goes. Desired, secrets and state stay for its return. */
+/** If the companion is off, or the release lacks it, only its unit goes. Its settings, secrets and data stay for its return. */
 async function upkeep(
   installer: Installer,
   wanted: Wanted,
