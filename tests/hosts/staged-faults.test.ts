@@ -8,6 +8,7 @@ import path from 'node:path'
 
 import { execa } from 'execa'
 
+import { PeerUnavailableError } from '../../broker/network/peer.ts'
 import {
   BACKUP_FOLDER,
   BROKER_UNIT,
@@ -266,13 +267,20 @@ npm() { shift 3; ${provision.join(' ')} "$@"; }`
       `the last alert says ${command}`,
       200_000,
     ).catch((error: unknown) => {
-      throw new Error(`${String(error)}; but ${JSON.stringify(firing(), undefined, 1)}`)
+      // An earlier alert may explain it: the effects of a cause wait for five minutes after its end.
+      const last = JSON.stringify(receiver.alerts().slice(-6), undefined, 1)
+      throw new Error(`${String(error)}; the fault began at ${sinceMs}, and the last alerts are ${last}`)
     })
   }
 
   async function clientWorks(): Promise<void> {
     await used.ledger.write(10)
-    expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
+    const records = await used.client.readAll(TOPIC, 0).catch((error: unknown) => {
+      // The fault may have ended an idle connection unnoticed. A client then connects again.
+      if (error instanceof PeerUnavailableError) return used.client.readAll(TOPIC, 0)
+      throw error
+    })
+    expect(records).toEqual(used.ledger.acknowledged)
   }
 
   test('a new cluster is well: all ports for clients are open, and no backup is due', async () => {
