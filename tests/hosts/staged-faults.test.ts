@@ -93,6 +93,20 @@ const FAULTS: readonly Fault[] = [
     problem: /cannot use its data/,
   },
   {
+    what: 'a folder of backups that belongs to root',
+    make: `chown root:root ${BACKUP_FOLDER}; systemctl start quorum-backup || grep -x 'brokerkit_backup_failed 1' ${METRICS}`,
+    kind: 'backup-failed',
+    problem: /EACCES/,
+  },
+  {
+    what: 'a timer that was disabled',
+    make: 'systemctl disable --now log-rotation.timer',
+    kind: 'timer-stopped',
+    problem: /^log-rotation.timer on node 2/,
+  },
+  // The next two must not follow replace-node at once. It restarts the consoles, and in their first 15 seconds
+  // they take these faults for old effects of node-gone, whose alerts wait for five minutes.
+  {
     what: "a registry's port that is taken",
     make: `systemctl stop schemas; ${squatting(8081)}; systemctl start --no-block schemas`,
     kind: 'service-down',
@@ -106,18 +120,6 @@ const FAULTS: readonly Fault[] = [
     alert: 'doctor',
     problem: /:10092 \(broker 1002, CLIENTS\): no answer; tried from this machine and nodes 1 and 3$/,
     byHand: 'ip rule delete sport 10092 blackhole',
-  },
-  {
-    what: 'a folder of backups that belongs to root',
-    make: `chown root:root ${BACKUP_FOLDER}; systemctl start quorum-backup || grep -x 'brokerkit_backup_failed 1' ${METRICS}`,
-    kind: 'backup-failed',
-    problem: /EACCES/,
-  },
-  {
-    what: 'a timer that was disabled',
-    make: 'systemctl disable --now log-rotation.timer',
-    kind: 'timer-stopped',
-    problem: /^log-rotation.timer on node 2/,
   },
   {
     what: 'an SSH user who has lost sudo',
