@@ -8,7 +8,7 @@ import { createTopics } from '../../client/admin/topic-changes.ts'
 import { Cluster } from '../../client/cluster.ts'
 import { allChecked } from '../../client/errors.ts'
 import { claimsOf } from '../../common/security/token-names.ts'
-import { listAudit } from '../../console/api/session.ts'
+import { listAudit, type Session } from '../../console/api/session.ts'
 import { newKey } from '../../console/settings-file.ts'
 import { registryKeys } from '../../provision/cluster-file/companions/schemas.ts'
 import { issuersOf, signOnOf } from '../../provision/cluster-file/oauth.ts'
@@ -225,6 +225,14 @@ await describeInBrowser('single sign-on', (open) => {
     const page = await finish(await begin())
     await page.getByRole('button', { name: 'Log out' }).click()
     const link = page.getByRole('link', { name: 'Log out at your identity provider too' })
+    await link.waitFor()
+    // The page reads its session again when the window gets the focus. Another name shows that it has taken the answer.
+    await page.route('**/api/session.get', async (route) => {
+      const session = (await (await route.fetch()).json()) as Session
+      await route.fulfill({ json: { ...session, cluster: 'read-again' } })
+    })
+    await page.evaluate("dispatchEvent(new Event('focus'))")
+    await sees(page, 'read-again')
     expect(await link.getAttribute('href')).toBe(`${provider.issuer}/session/end?client_id=${UI_CLIENT.id}`)
     await page.reload()
     await sees(page, 'Log in with single sign-on')

@@ -18,7 +18,10 @@ export const identity = computed(() => {
 })
 
 export async function loadSession(): Promise<void> {
-  session.value = await ask(getSession, {})
+  const next = await ask(getSession, {})
+  // Only the answer to a logout has this link. It stays until the next login.
+  const logOutUrl = next.visitor ? undefined : session.peek()?.signOn?.logOutUrl
+  session.value = logOutUrl && next.signOn ? { ...next, signOn: { ...next.signOn, logOutUrl } } : next
 }
 
 /** Whether the visitor's role has the right. The visitor may still have to allow changes, or to log in to Kafka. */
