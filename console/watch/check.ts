@@ -26,6 +26,7 @@ export class Checks {
   readonly #context: Context
   readonly #checks: readonly Check[]
   readonly #lookings: readonly Looking[]
+  readonly #stopping = new AbortController()
   readonly #thrown = new Map<Check, { readonly error: string; readonly atMs: number }>()
   /** The check that last found each kind of problem. */
   readonly #finders = new Map<string, Check>()
@@ -35,7 +36,9 @@ export class Checks {
   constructor(context: Context, neighbours: Neighbours, checks: readonly Check[], onLook: () => void) {
     this.#context = context
     this.#checks = checks
-    this.#lookings = checks.flatMap(({ looks = [] }) => looks.map((look) => whenDue(context, look, onLook)))
+    this.#lookings = checks.flatMap(({ looks = [] }) =>
+      looks.map((look) => whenDue(context, look, onLook, this.#stopping.signal)),
+    )
     this.#shared = neighbours.share('failures', () => this.failures())
   }
 
@@ -76,6 +79,7 @@ export class Checks {
   }
 
   async stop(): Promise<void> {
+    this.#stopping.abort()
     await Promise.all(this.#checks.map(async (check) => check.stop?.()))
   }
 

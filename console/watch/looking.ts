@@ -18,11 +18,12 @@ export interface Looking {
 
 export const PATIENCE_MS = 60_000
 
-/** `onDone` is called after each look. */
+/** `onDone` is called after each look. After `stopping`, a failure is expected, and is not logged. */
 export function whenDue(
   { clock, logger }: Pick<Context, 'clock' | 'logger'>,
   look: Look,
   onDone: () => void,
+  stopping?: AbortSignal,
 ): Looking {
   let lookedMs = -Infinity
   let isLooking = false
@@ -40,7 +41,7 @@ export function whenDue(
       triedMs = Infinity
       lastError = undefined
     } catch (error) {
-      if (lastError === undefined)
+      if (lastError === undefined && stopping?.aborted !== true)
         logger.warn({ err: error }, `${look.what} cannot be read, so the findings have less detail`)
       triedMs = Math.min(triedMs, nowMs)
       lastError = errorLine(error)
