@@ -26,18 +26,23 @@ export class Checks {
   readonly #context: Context
   readonly #checks: readonly Check[]
   readonly #lookings: readonly Looking[]
-  readonly #stopping = new AbortController()
   readonly #thrown = new Map<Check, { readonly error: string; readonly atMs: number }>()
   /** The check that last found each kind of problem. */
   readonly #finders = new Map<string, Check>()
   readonly #shared: () => ReadonlyMap<number, { readonly value: readonly Failure[] }>
 
   /** `onLook` is called after each look. */
-  constructor(context: Context, neighbours: Neighbours, checks: readonly Check[], onLook: () => void) {
+  constructor(
+    context: Context,
+    neighbours: Neighbours,
+    checks: readonly Check[],
+    onLook: () => void,
+    stopping?: AbortSignal,
+  ) {
     this.#context = context
     this.#checks = checks
     this.#lookings = checks.flatMap(({ looks = [] }) =>
-      looks.map((look) => whenDue(context, look, onLook, this.#stopping.signal)),
+      looks.map((look) => whenDue(context, look, onLook, stopping)),
     )
     this.#shared = neighbours.share('failures', () => this.failures())
   }
@@ -79,7 +84,6 @@ export class Checks {
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort()
     await Promise.all(this.#checks.map(async (check) => check.stop?.()))
   }
 

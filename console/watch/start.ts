@@ -84,6 +84,7 @@ export function startWatch(
     neighbours,
     list.filter((check) => check !== undefined),
     diagnose,
+    stopping.signal,
   )
   const listeners = new Set<(findings: readonly Finding[]) => void>()
   let current: readonly Finding[] = []

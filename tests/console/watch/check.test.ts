@@ -1,12 +1,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 
 import type { RuleSettings } from '../../../console/alerts/settings.ts'
-import { Checks } from '../../../console/watch/check.ts'
 import { whenDue } from '../../../console/watch/looking.ts'
 import { startMemory } from '../../../console/watch/memory.ts'
 import { alertContext, finding } from '../../support/alerting-consoles.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
-import { recordingLogger } from '../../support/recording-logger.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { group, partition, REFUSED, Scene, settled } from './scene.ts'
 
@@ -51,23 +50,16 @@ test('so is a look that hangs', () => {
 })
 
 test.each([
-  ['the console stops', 0],
-  ['the console runs', 1],
-])('a look that is aborted while %s gets %d warnings', async (when, warnings) => {
-  const { logger, lines } = recordingLogger()
-  const [request, looked] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
-  const abort = async (): Promise<void> => request.reject(new DOMException('aborted', 'AbortError'))
-  const looks = [{ what: 'the sky', everyMs: () => 1, look: () => request.promise }]
-  const checks = new Checks(
-    alertContext({}, { logger }),
-    { answering: () => [], share: () => () => new Map(), stop: async () => {} },
-    [{ name: 'the weather', problems: () => [], looks, stop: abort }],
-    looked.resolve,
-  )
-  checks.startLooks()
-  await (when === 'the console stops' ? checks.stop() : abort())
-  await looked.promise
-  expect(lines).toHaveLength(warnings)
+  ['stops', 0],
+  ['runs', 1],
+])('a look that fails while the console %s gets %d warnings', async (state, warnings) => {
+  const scene = await settled()
+  scene.host.broker = undefined
+  // This starts the look, which fails in a later turn.
+  scene.clock.advance(5_000)
+  if (state === 'stops') await scene.watch.stop()
+  await nextTurn()
+  expect(scene.log.lines).toHaveLength(warnings)
 })
 
 test('the next console knows the restarts, the stall, the unclean election and the dead group', async () => {
