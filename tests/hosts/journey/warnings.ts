@@ -13,7 +13,7 @@ const OF_ANY_RESTART = [
   /^report \d: .*(Nothing listens at|closed the connection|Restoring store|is restored after)/,
   /^finding (quorum-slow|client-tls-fails) \(notice\)/,
   /^finding client-login-fails \(notice\): client "brokerkit-console" .* sent Metadata/,
-  /^log the state of the connectors cannot be read, .*AbortError.* at StatusTopic\.close /,
+  /^log the state of the connectors cannot be read, so the findings say less: .*AbortError.* at StatusTopic\.close /,
 ]
 
 interface Warning {
