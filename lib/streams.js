@@ -8123,6 +8123,7 @@ var RunningTask = class {
   #held;
   #tableWait;
   #processed = 0;
+  #notedLag = Infinity;
   #latestTurnMs = -1;
   /** The turns at which strides ended that the slowest reader has not passed yet. */
   #strides = [];
@@ -8179,10 +8180,19 @@ var RunningTask = class {
   get isAheadOfOffsets() {
     return this.committed.map(({ metadata = "" }) => decodeMetadata(metadata)?.marks ?? []).some((marks) => Sorter.isNeeded(marks) || WaitingRows.isNeeded(marks));
   }
+  /** The offsets that it has yet to process. Infinity before the first fetch. */
+  get lag() {
+    const waiting = this.task.inputs.reduce((sum2, input) => sum2 + this.waitingIn(input), 0);
+    return waiting + Math.max(this.#notedLag, this.#consumerLag()) + (this.task.hasDeferred ? 1 : 0);
+  }
   get delay() {
     if (this.#holder === void 0 || this.#held === void 0) return void 0;
     const { topic, partition, ms } = this.#snapshot?.causeOf(this.#holder) ?? this.#holder;
     return { topic, partition, timeMs: ms, forMs: Math.round(performance.now() - this.#held.sinceMs) };
+  }
+  /** Until the next call, `lag` counts at least the offsets that the consumer has yet to read now. */
+  noteLag() {
+    this.#notedLag = this.#consumerLag();
   }
   waitingIn(input) {
     return input.length + (this.#sorters.get(input)?.length ?? 0);
@@ -8279,6 +8289,9 @@ var RunningTask = class {
   close(warn) {
     this.task.close(warn);
     for (const sorter of this.#sorters.values()) sorter.close();
+  }
+  #consumerLag() {
+    return this.task.inputs.reduce((sum2, input) => sum2 + (this.#consumer.lag(input) ?? Infinity), 0);
   }
   #next() {
     if (!this.task.hasRoom) return void 0;
@@ -8699,10 +8712,7 @@ var TaskSet = class {
   }
   status() {
     return Array.from(this.#replicas.values(), ({ id, duty, feeds }) => {
-      const lags = duty?.running?.task.inputs.map(
-        (input) => duty.running.waitingIn(input) + (this.#consumer.lag(input) ?? Infinity)
-      );
-      const lag = sum(lags ?? feeds.map((feed) => feed.lag)) + (duty?.running?.task.hasDeferred ? 1 : 0);
+      const lag = duty?.running?.lag ?? sum(feeds.map((feed) => feed.lag));
       const waitsFor = duty?.running?.delay;
       return {
         id,
@@ -9065,6 +9075,7 @@ var Shift = class {
     this.#answerBell();
     const admitted = this.#around.schemas.admit(this.#consumer, records);
     this.#hand(admitted);
+    this.#noteLags();
     if (admitted !== records) await this.#around.schemas.pause();
     const count = this.tasks.running.length;
     this.tasks.startRestored();
@@ -9078,6 +9089,7 @@ var Shift = class {
       this.#isSettling = !this.#trySettling();
       if (!this.#isSettling) await this.commit();
     }
+    this.#noteLags();
     return processed;
   }
   async commit({ withFiles = false } = {}) {
@@ -9131,6 +9143,10 @@ var Shift = class {
         receive = this.tasks.receiverOf(last = record);
       receive(record);
     }
+  }
+  /** A poll moves the positions before the tasks get its records, and the application may ask for the lag in between. */
+  #noteLags() {
+    for (const running of this.tasks.running) running.noteLag();
   }
   #learn() {
     const tasks = this.tasks.running.filter(({ needsWatermarks }) => needsWatermarks);

@@ -56,6 +56,7 @@ export class RunningTask {
   #held: { readonly sinceMs: number; readonly turnMs: number } | undefined
   #tableWait: TableWait | undefined
   #processed = 0
+  #notedLag = Infinity
   #latestTurnMs = -1
   /** The turns at which strides ended that the slowest reader has not passed yet. */
   #strides: number[] = []
@@ -140,10 +141,21 @@ export class RunningTask {
       .some((marks) => Sorter.isNeeded(marks) || WaitingRows.isNeeded(marks))
   }
 
+  /** The offsets that it has yet to process. Infinity before the first fetch. */
+  get lag(): number {
+    const waiting = this.task.inputs.reduce((sum, input) => sum + this.waitingIn(input), 0)
+    return waiting + Math.max(this.#notedLag, this.#consumerLag()) + (this.task.hasDeferred ? 1 : 0)
+  }
+
   get delay(): Delay | undefined {
     if (this.#holder === undefined || this.#held === undefined) return undefined
     const { topic, partition, ms } = this.#snapshot?.causeOf(this.#holder) ?? this.#holder
     return { topic, partition, timeMs: ms, forMs: Math.round(performance.now() - this.#held.sinceMs) }
+  }
+
+  /** Until the next call, `lag` counts at least the offsets that the consumer has yet to read now. */
+  noteLag(): void {
+    this.#notedLag = this.#consumerLag()
   }
 
   waitingIn(input: Input): number {
@@ -251,6 +263,10 @@ export class RunningTask {
   close(warn: (message: string) => void): void {
     this.task.close(warn)
     for (const sorter of this.#sorters.values()) sorter.close()
+  }
+
+  #consumerLag(): number {
+    return this.task.inputs.reduce((sum, input) => sum + (this.#consumer.lag(input) ?? Infinity), 0)
   }
 
   #next(): OrderedInput | Input | undefined {

@@ -67,6 +67,7 @@ export class Shift {
     this.#answerBell()
     const admitted = this.#around.schemas.admit(this.#consumer, records)
     this.#hand(admitted)
+    this.#noteLags()
     if (admitted !== records) await this.#around.schemas.pause()
     const count = this.tasks.running.length
     this.tasks.startRestored()
@@ -82,6 +83,7 @@ export class Shift {
       this.#isSettling = !this.#trySettling()
       if (!this.#isSettling) await this.commit()
     }
+    this.#noteLags()
     return processed
   }
 
@@ -143,6 +145,11 @@ export class Shift {
         receive = this.tasks.receiverOf((last = record))
       receive!(record)
     }
+  }
+
+  /** A poll moves the positions before the tasks get its records, and the application may ask for the lag in between. */
+  #noteLags(): void {
+    for (const running of this.tasks.running) running.noteLag()
   }
 
   #learn(): void {

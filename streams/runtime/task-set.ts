@@ -159,10 +159,7 @@ export class TaskSet {
 
   status(): TaskStatus[] {
     return Array.from(this.#replicas.values(), ({ id, duty, feeds }) => {
-      const lags = duty?.running?.task.inputs.map(
-        (input) => duty.running!.waitingIn(input) + (this.#consumer.lag(input) ?? Infinity),
-      )
-      const lag = sum(lags ?? feeds.map((feed) => feed.lag)) + (duty?.running?.task.hasDeferred ? 1 : 0)
+      const lag = duty?.running?.lag ?? sum(feeds.map((feed) => feed.lag))
       const waitsFor = duty?.running?.delay
       return {
         id,

@@ -1,7 +1,8 @@
-import { createPartitions, describeConfigs, EARLIEST, listOffsets } from '../../../client/api.ts'
+import { jest } from '@jest/globals'
+import { Consumer, createPartitions, describeConfigs, EARLIEST, listOffsets } from '../../../client/api.ts'
 import { StreamsBuilder } from '../../../streams/api.ts'
 import { waitUntil } from '../../support/wait-until.ts'
-import { Scene, tasksOf } from './scene.ts'
+import { built, Scene, tasksOf } from './scene.ts'
 
 const scene = new Scene()
 const numbers = (count: number): string[] => Array.from({ length: count }, (_, index) => String(index))
@@ -36,6 +37,39 @@ test('more keys than the memory holds are all counted, and the cache stays withi
   await tally.counted()
   expect(tally.latest).toEqual(tally.written)
   expect(streams.status().cacheBytes).toBeLessThan(100_000)
+})
+
+test('the lag counts the records that are on their way from the consumer to their task', async () => {
+  const input = await scene.topic('in')
+  await scene.write(
+    input,
+    numbers(3000).map((value) => ({ value })),
+  )
+  let processed = 0
+  const streams = scene.application(
+    {},
+    built((builder) => builder.stream(input).forEach(() => void (processed += 1))),
+  )
+  // Any promise of the application may continue just as a poll has ended.
+  const totals = new Set<number>()
+  const poll = Reflect.get(Consumer.prototype, 'poll')
+  const spy = jest.spyOn(Consumer.prototype, 'poll').mockImplementation(async function (
+    this: Consumer,
+    options,
+  ) {
+    const records = await poll.call(this, options)
+    for (const { state, lag } of streams.status().tasks)
+      if (state === 'running' && lag !== undefined) totals.add(processed + lag)
+    return records
+  })
+  try {
+    await streams.start()
+    await waitUntil(() => processed === 3000 && totals.size > 0, 'the backlog is processed')
+    await waitUntil(() => streams.status().tasks[0]!.lag === 0, 'it has no lag')
+  } finally {
+    spy.mockRestore()
+  }
+  expect([...totals]).toEqual([3000])
 })
 
 test('changelogs are compacted, and repartition topics lose their processed records', async () => {
