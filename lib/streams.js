@@ -8711,8 +8711,10 @@ var TaskSet = class {
     ).filter(({ timestamp }) => timestamp > 0);
   }
   status() {
+    const owned = new Set(this.#consumer.assignment().map(nameOf2));
     return Array.from(this.#replicas.values(), ({ id, duty, feeds }) => {
-      const lag = duty?.running?.lag ?? sum(feeds.map((feed) => feed.lag));
+      const isLost = duty?.partitions.some((partition) => !owned.has(nameOf2(partition)));
+      const lag = isLost ? Infinity : duty?.running?.lag ?? sum(feeds.map((feed) => feed.lag));
       const waitsFor = duty?.running?.delay;
       return {
         id,

@@ -32,7 +32,7 @@ export interface TaskStatus {
   /** The sub-topology and the partition, such as `1_0`. */
   readonly id: string
   readonly state: 'running' | 'restoring' | 'standby'
-  /** The offsets that it has yet to read: of its inputs if it runs, or else of its changelogs. Undefined before the first fetch. */
+  /** The offsets that it has yet to read: of its inputs if it runs, or else of its changelogs. Undefined before the first fetch, and once it has lost a partition. */
   readonly lag: number | undefined
   /** Set while its next record waits for earlier records from another partition. */
   readonly waitsFor?: Delay
@@ -158,8 +158,11 @@ export class TaskSet {
   }
 
   status(): TaskStatus[] {
+    // A lost partition leaves the consumer before its task closes.
+    const owned = new Set(this.#consumer.assignment().map(nameOf))
     return Array.from(this.#replicas.values(), ({ id, duty, feeds }) => {
-      const lag = duty?.running?.lag ?? sum(feeds.map((feed) => feed.lag))
+      const isLost = duty?.partitions.some((partition) => !owned.has(nameOf(partition)))
+      const lag = isLost ? Infinity : (duty?.running?.lag ?? sum(feeds.map((feed) => feed.lag)))
       const waitsFor = duty?.running?.delay
       return {
         id,

@@ -1,6 +1,14 @@
 import { jest } from '@jest/globals'
-import { Consumer, createPartitions, describeConfigs, EARLIEST, listOffsets } from '../../../client/api.ts'
-import { StreamsBuilder } from '../../../streams/api.ts'
+import {
+  Consumer,
+  createPartitions,
+  describeConfigs,
+  describeGroup,
+  EARLIEST,
+  listOffsets,
+  removeGroupMembers,
+} from '../../../client/api.ts'
+import { type KafkaStreams, StreamsBuilder } from '../../../streams/api.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { built, Scene, tasksOf } from './scene.ts'
 
@@ -70,6 +78,27 @@ test('the lag counts the records that are on their way from the consumer to thei
     spy.mockRestore()
   }
   expect([...totals]).toEqual([3000])
+})
+
+test('the lag is unknown while a task has lost its partitions, and the application continues', async () => {
+  const tally = await scene.tally(1)
+  const lags: unknown[] = []
+  const streams: KafkaStreams = await scene.start({
+    onWarning(message) {
+      if (message.includes('has continued without this process'))
+        lags.push(...streams.status().tasks.map(({ lag }) => lag))
+    },
+  })
+  await waitUntil(
+    () => streams.status().tasks.filter(({ state, lag }) => state === 'running' && lag === 0).length === 2,
+    'both tasks run',
+  )
+  const { members } = await describeGroup(scene.cluster, scene.name)
+  await removeGroupMembers(scene.cluster, scene.name, [{ memberId: members[0]!.memberId }])
+  await waitUntil(() => lags.length > 0, 'it has warned', 10_000)
+  expect(lags).toEqual([undefined, undefined])
+  await tally.writeRandom(10)
+  await tally.counted()
 })
 
 test('changelogs are compacted, and repartition topics lose their processed records', async () => {

@@ -16,7 +16,7 @@ export interface TaskStatus {
     /** The sub-topology and the partition, such as `1_0`. */
     readonly id: string;
     readonly state: 'running' | 'restoring' | 'standby';
-    /** The offsets that it has yet to read: of its inputs if it runs, or else of its changelogs. Undefined before the first fetch. */
+    /** The offsets that it has yet to read: of its inputs if it runs, or else of its changelogs. Undefined before the first fetch, and once it has lost a partition. */
     readonly lag: number | undefined;
     /** Set while its next record waits for earlier records from another partition. */
     readonly waitsFor?: Delay;
