@@ -8174,7 +8174,7 @@ var RunningTask = class {
   }
   /** Whether a newer snapshot may give it work. */
   get awaitsWatermarks() {
-    return this.#strides.length > 0 || this.task.closesAtMs(false) < Infinity || this.task.inputs.some((input) => input.order && this.waitingIn(input) > 0);
+    return this.#strides.length > 0 || this.task.closesAtMs(false) < Infinity || this.task.inputs.some((input) => input.order && this.#waitingIn(input) > 0);
   }
   /** Whether it has processed records behind one that waits. A reader that does not know our marks would repeat them. */
   get isAheadOfOffsets() {
@@ -8182,7 +8182,7 @@ var RunningTask = class {
   }
   /** The offsets that it has yet to process. Infinity before the first fetch. */
   get lag() {
-    const waiting = this.task.inputs.reduce((sum2, input) => sum2 + this.waitingIn(input), 0);
+    const waiting = this.task.inputs.reduce((sum2, input) => sum2 + this.#waitingIn(input), 0);
     return waiting + Math.max(this.#notedLag, this.#consumerLag()) + (this.task.hasDeferred ? 1 : 0);
   }
   get delay() {
@@ -8193,9 +8193,6 @@ var RunningTask = class {
   /** Until the next call, `lag` counts at least the offsets that the consumer has yet to read now. */
   noteLag() {
     this.#notedLag = this.#consumerLag();
-  }
-  waitingIn(input) {
-    return input.length + (this.#sorters.get(input)?.length ?? 0);
   }
   /** Returns the function that takes the fetched records of this topic. */
   receiverOf(topic) {
@@ -8249,7 +8246,7 @@ var RunningTask = class {
   regulate() {
     for (const input of this.task.inputs) {
       const own = this.#view.groups.flat().find((one) => one.input === input);
-      if (this.waitingIn(input) <= MAX_WAITING_RECORDS || own?.sorter !== void 0 && !own.isSorted) {
+      if (this.#waitingIn(input) <= MAX_WAITING_RECORDS || own?.sorter !== void 0 && !own.isSorted) {
         if (this.#paused.delete(input)) this.#consumer.resume([input]);
       } else if (!this.#paused.has(input)) {
         this.#paused.add(input);
@@ -8289,6 +8286,9 @@ var RunningTask = class {
   close(warn) {
     this.task.close(warn);
     for (const sorter of this.#sorters.values()) sorter.close();
+  }
+  #waitingIn(input) {
+    return input.length + (this.#sorters.get(input)?.length ?? 0);
   }
   #consumerLag() {
     return this.task.inputs.reduce((sum2, input) => sum2 + (this.#consumer.lag(input) ?? Infinity), 0);

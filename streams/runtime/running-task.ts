@@ -130,7 +130,7 @@ export class RunningTask {
     return (
       this.#strides.length > 0 ||
       this.task.closesAtMs(false) < Infinity ||
-      this.task.inputs.some((input) => input.order && this.waitingIn(input) > 0)
+      this.task.inputs.some((input) => input.order && this.#waitingIn(input) > 0)
     )
   }
 
@@ -143,7 +143,7 @@ export class RunningTask {
 
   /** The offsets that it has yet to process. Infinity before the first fetch. */
   get lag(): number {
-    const waiting = this.task.inputs.reduce((sum, input) => sum + this.waitingIn(input), 0)
+    const waiting = this.task.inputs.reduce((sum, input) => sum + this.#waitingIn(input), 0)
     return waiting + Math.max(this.#notedLag, this.#consumerLag()) + (this.task.hasDeferred ? 1 : 0)
   }
 
@@ -156,10 +156,6 @@ export class RunningTask {
   /** Until the next call, `lag` counts at least the offsets that the consumer has yet to read now. */
   noteLag(): void {
     this.#notedLag = this.#consumerLag()
-  }
-
-  waitingIn(input: Input): number {
-    return input.length + (this.#sorters.get(input)?.length ?? 0)
   }
 
   /** Returns the function that takes the fetched records of this topic. */
@@ -220,7 +216,7 @@ export class RunningTask {
   regulate(): void {
     for (const input of this.task.inputs) {
       const own = this.#view.groups.flat().find((one) => one.input === input)
-      if (this.waitingIn(input) <= MAX_WAITING_RECORDS || (own?.sorter !== undefined && !own.isSorted)) {
+      if (this.#waitingIn(input) <= MAX_WAITING_RECORDS || (own?.sorter !== undefined && !own.isSorted)) {
         if (this.#paused.delete(input)) this.#consumer.resume([input])
       } else if (!this.#paused.has(input)) {
         this.#paused.add(input)
@@ -263,6 +259,10 @@ export class RunningTask {
   close(warn: (message: string) => void): void {
     this.task.close(warn)
     for (const sorter of this.#sorters.values()) sorter.close()
+  }
+
+  #waitingIn(input: Input): number {
+    return input.length + (this.#sorters.get(input)?.length ?? 0)
   }
 
   #consumerLag(): number {

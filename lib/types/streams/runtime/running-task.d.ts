@@ -2,7 +2,6 @@
 import type { Consumer, PartitionOffset } from '../../client/api.js';
 import type { SpoolRoom } from '../state/spool.js';
 import type { InputRecord } from '../tasks/host.js';
-import { type Input } from '../tasks/input.js';
 import { type OffsetMetadata } from '../tasks/offset-metadata.js';
 import type { Task } from '../tasks/task.js';
 import type { CapturedInput } from './captured-input.js';
@@ -42,7 +41,6 @@ export declare class RunningTask {
     get delay(): Delay | undefined;
     /** Until the next call, `lag` counts at least the offsets that the consumer has yet to read now. */
     noteLag(): void;
-    waitingIn(input: Input): number;
     /** Returns the function that takes the fetched records of this topic. */
     receiverOf(topic: string): (record: InputRecord) => void;
     /** `positions` are the consumer's, by partition. */
