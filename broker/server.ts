@@ -733,6 +733,3 @@ export class BrokerServer {
     if (this.#stopping !== undefined) throw new Error('stopped while it was starting')
   }
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type ServerContext as Surroundings }

@@ -1,10 +1,7 @@
 /** What the tools that read as members of a share group have in common. */
 import type { ClientProperties } from '../client/properties.ts'
-import {
-  ShareConsumer,
-  type ShareConsumerOptions,
-  shareConsumerOptionsOf,
-} from '../client/share/share-consumer.ts'
+import { ShareConsumer } from '../client/share/share-consumer.ts'
+import { type ShareConsumerOptions, shareConsumerOptionsOf } from '../client/share/options.ts'
 import { connect } from './connect.ts'
 import { CLOSE_TIMEOUT_MS } from './consume.ts'
 import type { Given } from './options.ts'

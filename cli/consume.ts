@@ -1,6 +1,8 @@
 /** What the tools that read records share. */
 import type { Cluster } from '../client/cluster.ts'
-import { type ConsumedRecord, Consumer, consumerOptionsOf } from '../client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../client/consumer/partition-reader.ts'
+import { Consumer } from '../client/consumer/consumer.ts'
+import { consumerOptionsOf } from '../client/consumer/options.ts'
 import { NoPositionError } from '../client/consumer/start-offsets.ts'
 import type { ClientProperties } from '../client/properties.ts'
 import type { Pairs } from './connect.ts'

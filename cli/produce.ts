@@ -1,5 +1,6 @@
 /** What the tools that write records share. */
-import { Producer, type ProducerOptions, producerOptionsOf } from '../client/producer/producer.ts'
+import { Producer } from '../client/producer/producer.ts'
+import { type ProducerOptions, producerOptionsOf } from '../client/producer/options.ts'
 import type { ClientProperties } from '../client/properties.ts'
 import { connect, type Pairs } from './connect.ts'
 import { ToolError } from './failures.ts'

@@ -11,7 +11,7 @@ export const REGISTRY_OPTION = {
 } as const satisfies OptionTable
 
 /** The beginnings of the names of Confluent's classes. */
-export const CONFLUENT_CLASSES = {
+const CONFLUENT_CLASSES = {
   AVRO: 'io.confluent.kafka.formatter.Avro',
   PROTOBUF: 'io.confluent.kafka.formatter.protobuf.Protobuf',
   JSON: 'io.confluent.kafka.formatter.json.JsonSchema',

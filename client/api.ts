@@ -2,25 +2,38 @@
 export { ConfigError } from '../common/properties/config-error.ts'
 export { KafkaError, type ErrorName } from '../common/protocol/errors.ts'
 export type { Address } from './address.ts'
-export { Cluster } from './cluster.ts'
-export type {
-  Broker,
-  ClusterMetadata,
-  ClusterOptions,
-  RetryOptions,
-  TopicMetadata,
-  TopicPartition,
+export {
+  type Broker,
+  Cluster,
+  type ClusterMetadata,
+  type RetryOptions,
+  type TopicMetadata,
+  type TopicPartition,
 } from './cluster.ts'
+export type { ClusterOptions } from './cluster-options.ts'
 export { ClosedError, TlsError } from './errors.ts'
 export { ClientProperties, clusterOptionsOf } from './properties.ts'
 export { readClientProperties } from './properties-file.ts'
 
-export { Producer, producerOptionsOf } from './producer/producer.ts'
-export type * from './producer/producer.ts'
+export { Producer } from './producer/producer.ts'
+export { producerOptionsOf } from './producer/options.ts'
+export type { ProducerOptions } from './producer/options.ts'
+export type { ProducerMetrics } from './producer/producer.ts'
+export type { Bytes, Delivery, DeliveryCallback, Header, ProducerRecord } from './producer/record.ts'
 export { partitionOfKey, type Partitioner, roundRobin } from './producer/partitioner.ts'
 
-export { Consumer, consumerOptionsOf } from './consumer/consumer.ts'
-export type * from './consumer/consumer.ts'
+export { Consumer } from './consumer/consumer.ts'
+export { consumerOptionsOf } from './consumer/options.ts'
+export type { PollOptions, CloseOptions } from './consumer/consumer.ts'
+export type { GroupMetadata } from './consumer/group/member.ts'
+export type { PartitionOffset } from './consumer/group/offsets.ts'
+export type { RebalanceListeners } from './consumer/group/ownership.ts'
+export type { ConsumerOptions } from './consumer/options.ts'
+export type { ConsumedRecord, Place } from './consumer/partition-reader.ts'
+export type { HandlerFailure, HandlerRetryOptions } from './consumer/retries.ts'
+export type { BatchHandler, RecordHandler, RunBatchOptions, RunOptions } from './consumer/run-options.ts'
+export type { StopOptions } from './stop-signal.ts'
+export type { RecordHeader } from '../common/protocol/record-codec.ts'
 export { CommitFailedError } from './consumer/group/offsets.ts'
 export { NoPositionError } from './consumer/start-offsets.ts'
 export {
@@ -32,8 +45,14 @@ export {
   roundRobinAssignor,
 } from './consumer/group/assignors.ts'
 
-export { Reject, ShareConsumer, shareConsumerOptionsOf } from './share/share-consumer.ts'
-export type * from './share/share-consumer.ts'
+export { Reject } from './share/workers.ts'
+export { ShareConsumer } from './share/share-consumer.ts'
+export { shareConsumerOptionsOf } from './share/options.ts'
+export type { ShareRecord } from './share/acquired.ts'
+export type { AcknowledgeType } from './share/fetcher.ts'
+export type { Acknowledged, ShareConsumerOptions } from './share/options.ts'
+export type { WorkOptions } from './share/share-consumer.ts'
+export type { WorkHandler } from './share/workers.ts'
 
 export { transform, type Transformer, type TransformOptions } from './transform.ts'
 
@@ -163,6 +182,5 @@ export {
   type User,
   type SaltedPassword,
   type PasswordChange,
-  MAX_ITERATIONS,
-  MIN_ITERATIONS,
 } from './admin/users.ts'
+export { MAX_ITERATIONS, MIN_ITERATIONS } from '../common/security/scram.ts'

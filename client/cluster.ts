@@ -9,17 +9,10 @@ import { Metadata } from '../common/protocol/apis/metadata.ts'
 import { KafkaError } from '../common/protocol/errors.ts'
 import type { AnyApi, DecodedResponse } from '../common/protocol/schema.ts'
 import { type Address, addressText, parseAddress } from './address.ts'
-import {
-  type ClusterOptions,
-  type ClusterSettings,
-  type GivenClusterOptions,
-  settingsOf,
-} from './cluster-options.ts'
+import { type ClusterSettings, type GivenClusterOptions, settingsOf } from './cluster-options.ts'
 import { type Body, Connection, type RequestOptions } from './connection.ts'
 import { checked, ClosedError } from './errors.ts'
 import { SilenceWatch } from './silence-watch.ts'
-
-export type { ClusterOptions }
 
 export interface TopicPartition {
   readonly topic: string

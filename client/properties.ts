@@ -4,7 +4,7 @@
  */
 import { ConfigError } from '../common/properties/config-error.ts'
 import type { Environment, Resolvable } from '../common/properties/config-providers.ts'
-import type { ClusterOptions } from './cluster.ts'
+import type { ClusterOptions } from './cluster-options.ts'
 
 export class ClientProperties {
   readonly #values: Map<string, Resolvable>

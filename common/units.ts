@@ -1,6 +1,6 @@
 /** Durations, times and sizes as people type and read them. The page uses this file too, so it needs nothing of Node. */
 
-export const UNIT_MS: Readonly<Record<string, number>> = {
+const UNIT_MS: Readonly<Record<string, number>> = {
   ms: 1,
   s: 1000,
   m: 60_000,

@@ -186,6 +186,3 @@ function metricsOf(part: Pick<Served, 'metrics'>, logger: Logger): string {
     return ''
   }
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type ConsoleOptions as Surroundings }

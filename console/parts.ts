@@ -1,7 +1,7 @@
 /** What the parts of a console offer each other. `console.ts` starts them in this order, and stops them in reverse. */
 import type { Clock } from '../common/runtime/clock.ts'
 import type { Logger } from '../common/runtime/logger.ts'
-import type { ClusterOptions } from '../client/cluster.ts'
+import type { ClusterOptions } from '../client/cluster-options.ts'
 import type { BucketStatus } from '../diagnosis/bucket-problems.ts'
 import type { QueueStatus } from '../diagnosis/queue-problems.ts'
 import type { Finding } from '../diagnosis/finding.ts'
@@ -79,6 +79,3 @@ export interface Served extends Part {
   /** Its lines for `/metrics`, in Prometheus' text format. */
   metrics?(): string
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type SnapshotSource as PictureSource }

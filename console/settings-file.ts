@@ -10,8 +10,6 @@ import { pathOf, SECRETS, SETTINGS } from './settings-shapes.ts'
 import type { ConsoleSecrets, ConsoleSettings, WebSettings } from './settings.ts'
 import type { SchemaCheck } from './schema-check.ts'
 
-export { pathOf }
-
 export interface Setup {
   readonly settings: ConsoleSettings
   readonly secrets: ConsoleSecrets

@@ -26,7 +26,7 @@ export interface Forecast {
   readonly daysUntilReserve: number | null
 }
 
-export const HORIZON_DAYS = 365
+const HORIZON_DAYS = 365
 const DAY_MS = 86_400_000
 /** The first minutes of a topic are too short to predict a day. */
 const SHORTEST_AGE_DAYS = 1 / 24

@@ -61,11 +61,6 @@ export function nodeProblems(signs: NodeSigns, place: Place, isListStale = false
   })
 }
 
-/** @deprecated Use `isRefused` of the broker. */
-export function isRefusal(silence: string): boolean {
-  return /nothing listens|refused/i.test(silence)
-}
-
 function reasonOf(
   { node, brokers, machine, service }: NodeSigns,
   place: Place,

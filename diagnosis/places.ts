@@ -44,11 +44,6 @@ export function withFolder(text: string, folder: string): string {
   return /[/\\]\.brokerkit[/\\]local$/.test(folder) ? text : withOption(text, '--folder', folder)
 }
 
-/** @deprecated `findingsOf` adds the folder. */
-export function verbHere(folder: string, verb: string): string {
-  return withFolder(`${PROVISION} ${verb}`, folder)
-}
-
 /** What is only a matter of time or of taste on a developer's machine is a notice. */
 function onThisMachine(folder: string, node: NamedNode | undefined): Differences {
   const log = `tail -n 50 ${shellWord(folder)}/broker${node?.id ?? '*'}/broker.log`

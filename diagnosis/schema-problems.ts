@@ -21,14 +21,6 @@ export function unreadableIn(health: string): UnreadableRecord[] {
   }
 }
 
-/** @deprecated `unreadableSchemas` names the cluster in its advice. */
-export function schemaProblems(
-  services: readonly { readonly unreadable?: readonly UnreadableRecord[] }[],
-  verb?: (words: string) => string,
-): Problem[] {
-  return unreadableSchemas(services, undefined, verb)
-}
-
 /** All registries read the same topic, so each record is named once. */
 export function unreadableSchemas(
   services: readonly { readonly unreadable?: readonly UnreadableRecord[] }[],

@@ -46,6 +46,3 @@ export function reworded(given: Parameters<typeof fixIn>[0], change: (text: stri
     steps: steps.map((step) => ('run' in step ? { run: change(step.run) } : { say: change(step.say) })),
   }
 }
-
-/** @deprecated The names up to 0.5.0. */
-export { type Fix as Cure, fix as cure, fixIn as cureIn }

@@ -1,6 +1,6 @@
 /** The phrases that the findings about clients share. */
 import type { Refused } from '../common/runtime/symptoms.ts'
-import { type Place, verbHere } from './places.ts'
+import type { Place } from './places.ts'
 import { type Fix, run } from './steps.ts'
 import { inLine, shellWord } from './words.ts'
 
@@ -14,11 +14,6 @@ const WITHOUT_CAUSE: ReadonlySet<string> = new Set([
   'REQUEST_TIMED_OUT',
   'UNKNOWN_SERVER_ERROR',
 ])
-
-/** @deprecated `findingsOf` adds the folder. */
-export function verbAt(place: Place, verb: string): string {
-  return place.kind === 'local' ? verbHere(place.folder, verb) : `npm run provision -- ${verb}`
-}
 
 export function logsAt(place: Place): Fix {
   return run(

@@ -11705,6 +11705,110 @@ function checkOffset(partition, offset) {
     );
 }
 
+// client/share/workers.ts
+init_node_20();
+var import_node_async_hooks2 = __toESM(require_node_async_hooks(), 1);
+var import_node_util8 = __toESM(require_node_util(), 1);
+init_errors();
+var Reject = class extends Error {
+  name = "Reject";
+};
+var CHECK_MS2 = 50;
+var Workers = class {
+  /** What has ended the loop, other than `stop`. */
+  failure;
+  /** Resolves when no more records are started. Never rejects. */
+  stopped;
+  /** Resolves when the handlers have ended too. */
+  ended;
+  #background;
+  #fetcher;
+  #handler;
+  #maxWorkMs;
+  /** The key is the job's number. The async context holds only that number, because a handler's timers and sockets keep the context alive. */
+  #jobs = /* @__PURE__ */ new Map();
+  #context = new import_node_async_hooks2.AsyncLocalStorage();
+  #count = 0;
+  #isStopping = false;
+  constructor(background, fetcher, handler, { concurrency, maxWorkMs }) {
+    this.#background = background;
+    this.#fetcher = fetcher;
+    this.#handler = handler;
+    this.#maxWorkMs = maxWorkMs;
+    const check = setInterval(() => this.#check(performance.now()), CHECK_MS2);
+    this.stopped = this.#run(concurrency);
+    this.ended = this.stopped.then(async () => {
+      while (this.#jobs.size > 0 && !background.signal.aborted) await background.pollBell.wait();
+      clearInterval(check);
+      this.#context.disable();
+    });
+  }
+  /** Whether the running code belongs to a handler, which must not wait for its own end. */
+  get isCaller() {
+    return this.#jobs.has(this.#context.getStore() ?? 0);
+  }
+  stop() {
+    this.#isStopping = true;
+    this.#fetcher.demand = void 0;
+    this.#background.pollBell.ring();
+  }
+  /** Aborts the handlers that still run, and returns their records. */
+  abandon(reason) {
+    const jobs = [...this.#jobs.values()];
+    this.#jobs.clear();
+    for (const { stop } of jobs) stop.abort(reason);
+    return jobs.map(({ lock }) => lock.record);
+  }
+  async #run(concurrency) {
+    const [background, fetcher] = [this.#background, this.#fetcher];
+    fetcher.demand = {
+      acquireMode: "record_limit",
+      records: (waiting2) => concurrency - this.#jobs.size - waiting2
+    };
+    fetcher.planSoon();
+    try {
+      for (await background.pollBell.wait(0); !this.#isStopping; await background.pollBell.wait()) {
+        background.throwFailure();
+        background.signal.throwIfAborted();
+        for (const lock of fetcher.take(concurrency - this.#jobs.size))
+          if (!this.#isStopping) void this.#work(lock);
+      }
+    } catch (error) {
+      this.failure = { error };
+      this.stop();
+    }
+  }
+  async #work(lock) {
+    const [number, stop] = [this.#count += 1, new AbortController()];
+    const { record } = lock;
+    this.#jobs.set(number, { lock, stop, endsMs: performance.now() + this.#maxWorkMs });
+    lock.onLoss = (loss) => stop.abort(loss);
+    let outcome = "accept";
+    let problem;
+    try {
+      await this.#context.run(number, this.#handler, record, { signal: stop.signal });
+    } catch (error) {
+      outcome = error instanceof Reject ? "reject" : "release";
+      problem = error instanceof Reject ? `The handler has rejected ${placeOf(record)}.${error.message && ` ${error.message}`}` : `The handler has failed at ${placeOf(record)}, in delivery ${record.deliveryCount}. The record is released. ${error instanceof Error ? String(error) : (0, import_node_util8.inspect)(error)}`;
+    }
+    lock.onLoss = void 0;
+    if (!this.#jobs.delete(number)) return;
+    this.#fetcher.acknowledge(lock, stop.signal.aborted ? "release" : outcome);
+    this.#background.pollBell.ring();
+    if (problem !== void 0 && !stop.signal.aborted) this.#background.warn(problem);
+  }
+  #check(nowMs2) {
+    for (const { lock, stop, endsMs } of this.#jobs.values()) {
+      if (stop.signal.aborted) continue;
+      if (nowMs2 >= endsMs) {
+        const problem = `The handler of ${placeOf(lock.record)} has not ended within ${this.#maxWorkMs} ms. Its signal is aborted, and the delivery counts as failed. If the work needs longer, raise maxWorkMs.`;
+        stop.abort(new KafkaError("REQUEST_TIMED_OUT", problem));
+        this.#background.warn(problem);
+      } else if (nowMs2 >= lock.renewAtMs) this.#fetcher.acknowledge(lock, "renew");
+    }
+  }
+};
+
 // client/share/share-consumer.ts
 init_node_20();
 init_errors();
@@ -12687,7 +12791,7 @@ function answersOf(asked, topics) {
 }
 
 // client/share/fetcher.ts
-var CHECK_MS2 = 100;
+var CHECK_MS3 = 100;
 var OVERDUE_MS4 = 1e3;
 var ShareFetcher = class {
   member;
@@ -12761,7 +12865,7 @@ var ShareFetcher = class {
     while (!this.#background.signal.aborted) {
       const nextMs = this.#plan(performance.now());
       for (const wait of this.#waits) if (wait.isOver() && this.#waits.delete(wait)) wait.end();
-      await this.#bell.wait(Math.min(CHECK_MS2, nextMs - performance.now()));
+      await this.#bell.wait(Math.min(CHECK_MS3, nextMs - performance.now()));
       await (0, import_promises11.setImmediate)();
     }
     for (const { end } of this.#waits) end();
@@ -12955,110 +13059,6 @@ function shareConsumerOptionsOf(properties) {
     allowAutoCreateTopics: properties.boolean("allow.auto.create.topics")
   });
 }
-
-// client/share/workers.ts
-init_node_20();
-var import_node_async_hooks2 = __toESM(require_node_async_hooks(), 1);
-var import_node_util8 = __toESM(require_node_util(), 1);
-init_errors();
-var Reject = class extends Error {
-  name = "Reject";
-};
-var CHECK_MS3 = 50;
-var Workers = class {
-  /** What has ended the loop, other than `stop`. */
-  failure;
-  /** Resolves when no more records are started. Never rejects. */
-  stopped;
-  /** Resolves when the handlers have ended too. */
-  ended;
-  #background;
-  #fetcher;
-  #handler;
-  #maxWorkMs;
-  /** The key is the job's number. The async context holds only that number, because a handler's timers and sockets keep the context alive. */
-  #jobs = /* @__PURE__ */ new Map();
-  #context = new import_node_async_hooks2.AsyncLocalStorage();
-  #count = 0;
-  #isStopping = false;
-  constructor(background, fetcher, handler, { concurrency, maxWorkMs }) {
-    this.#background = background;
-    this.#fetcher = fetcher;
-    this.#handler = handler;
-    this.#maxWorkMs = maxWorkMs;
-    const check = setInterval(() => this.#check(performance.now()), CHECK_MS3);
-    this.stopped = this.#run(concurrency);
-    this.ended = this.stopped.then(async () => {
-      while (this.#jobs.size > 0 && !background.signal.aborted) await background.pollBell.wait();
-      clearInterval(check);
-      this.#context.disable();
-    });
-  }
-  /** Whether the running code belongs to a handler, which must not wait for its own end. */
-  get isCaller() {
-    return this.#jobs.has(this.#context.getStore() ?? 0);
-  }
-  stop() {
-    this.#isStopping = true;
-    this.#fetcher.demand = void 0;
-    this.#background.pollBell.ring();
-  }
-  /** Aborts the handlers that still run, and returns their records. */
-  abandon(reason) {
-    const jobs = [...this.#jobs.values()];
-    this.#jobs.clear();
-    for (const { stop } of jobs) stop.abort(reason);
-    return jobs.map(({ lock }) => lock.record);
-  }
-  async #run(concurrency) {
-    const [background, fetcher] = [this.#background, this.#fetcher];
-    fetcher.demand = {
-      acquireMode: "record_limit",
-      records: (waiting2) => concurrency - this.#jobs.size - waiting2
-    };
-    fetcher.planSoon();
-    try {
-      for (await background.pollBell.wait(0); !this.#isStopping; await background.pollBell.wait()) {
-        background.throwFailure();
-        background.signal.throwIfAborted();
-        for (const lock of fetcher.take(concurrency - this.#jobs.size))
-          if (!this.#isStopping) void this.#work(lock);
-      }
-    } catch (error) {
-      this.failure = { error };
-      this.stop();
-    }
-  }
-  async #work(lock) {
-    const [number, stop] = [this.#count += 1, new AbortController()];
-    const { record } = lock;
-    this.#jobs.set(number, { lock, stop, endsMs: performance.now() + this.#maxWorkMs });
-    lock.onLoss = (loss) => stop.abort(loss);
-    let outcome = "accept";
-    let problem;
-    try {
-      await this.#context.run(number, this.#handler, record, { signal: stop.signal });
-    } catch (error) {
-      outcome = error instanceof Reject ? "reject" : "release";
-      problem = error instanceof Reject ? `The handler has rejected ${placeOf(record)}.${error.message && ` ${error.message}`}` : `The handler has failed at ${placeOf(record)}, in delivery ${record.deliveryCount}. The record is released. ${error instanceof Error ? String(error) : (0, import_node_util8.inspect)(error)}`;
-    }
-    lock.onLoss = void 0;
-    if (!this.#jobs.delete(number)) return;
-    this.#fetcher.acknowledge(lock, stop.signal.aborted ? "release" : outcome);
-    this.#background.pollBell.ring();
-    if (problem !== void 0 && !stop.signal.aborted) this.#background.warn(problem);
-  }
-  #check(nowMs2) {
-    for (const { lock, stop, endsMs } of this.#jobs.values()) {
-      if (stop.signal.aborted) continue;
-      if (nowMs2 >= endsMs) {
-        const problem = `The handler of ${placeOf(lock.record)} has not ended within ${this.#maxWorkMs} ms. Its signal is aborted, and the delivery counts as failed. If the work needs longer, raise maxWorkMs.`;
-        stop.abort(new KafkaError("REQUEST_TIMED_OUT", problem));
-        this.#background.warn(problem);
-      } else if (nowMs2 >= lock.renewAtMs) this.#fetcher.acknowledge(lock, "renew");
-    }
-  }
-};
 
 // client/share/share-consumer.ts
 var WORK_RULES = {
@@ -15473,7 +15473,6 @@ var DescribeUserScramCredentials = defineApi({
 // client/admin/users.ts
 init_errors();
 init_scram();
-init_scram();
 var MECHANISMS3 = Object.keys(SCRAM_MECHANISMS);
 var SALT_BYTES = 24;
 async function salted(mechanism, password, iterations = MIN_ITERATIONS) {
@@ -15516,6 +15515,9 @@ async function alterPasswords(cluster, name, changes, options = {}) {
     );
   }
 }
+
+// client/api.ts
+init_scram();
 
 // <stdin>
 init_errors();

@@ -2139,7 +2139,6 @@ var init_parse = __esm({
 // schemas/formats/avro/avro.ts
 var avro_exports = {};
 __export(avro_exports, {
-  AvroSchema: () => AvroSchema,
   avro: () => avro,
   rootOf: () => rootOf
 });
@@ -6619,7 +6618,6 @@ var init_parse3 = __esm({
 // schemas/formats/json/json.ts
 var json_exports = {};
 __export(json_exports, {
-  JsonSchema: () => JsonSchema,
   json: () => json
 });
 function conversionOf(reader, writer) {
@@ -7664,11 +7662,11 @@ async function askFor(endpoint) {
   const provider = `The identity provider at ${endpoint.url.origin}${endpoint.url.pathname}`;
   const { status, body } = await post(endpoint).catch((error) => {
     if (/CERT|UNABLE_TO_/.test(error.code ?? ""))
-      throw new import_errors2.KafkaError(
+      throw new import_errors3.KafkaError(
         "SASL_AUTHENTICATION_FAILED",
         `${provider} is not trusted (${error.code}). Write ssl.truststore.location="FILE" into sasl.jaas.config.`
       );
-    throw new import_errors2.KafkaError(
+    throw new import_errors3.KafkaError(
       "NETWORK_EXCEPTION",
       `${provider} cannot be reached: ${error.message || error.code}.`
     );
@@ -7677,13 +7675,13 @@ async function askFor(endpoint) {
   const token = fields["access_token"] ?? fields["id_token"];
   if (status === 200 && typeof token === "string") return { token, lifetimeMs: lifetimeOf(token, fields) };
   if (status >= 500 || status === 429)
-    throw new import_errors2.KafkaError("NETWORK_EXCEPTION", `${provider} answered with HTTP status ${status}.`);
+    throw new import_errors3.KafkaError("NETWORK_EXCEPTION", `${provider} answered with HTTP status ${status}.`);
   const reason = [`HTTP status ${status}`, fields["error"], fields["error_description"]].filter(
     (part) => typeof part === "string"
   );
-  throw new import_errors2.KafkaError(
+  throw new import_errors3.KafkaError(
     "SASL_AUTHENTICATION_FAILED",
-    `${provider} gave no token: ${(0, import_errors2.shortened)(reason.join(", "))}. Check the URL, the client's id and secret, and the scope.`
+    `${provider} gave no token: ${(0, import_errors3.shortened)(reason.join(", "))}. Check the URL, the client's id and secret, and the scope.`
   );
 }
 function post({
@@ -7715,13 +7713,13 @@ function objectIn(json2) {
     return {};
   }
 }
-var import_errors2, TIMEOUT_MS2, MAX_RESPONSE_BYTES;
+var import_errors3, TIMEOUT_MS2, MAX_RESPONSE_BYTES;
 var init_token_endpoint = __esm({
   "client/oauth/token-endpoint.ts"() {
     "use strict";
     init_node_20();
     init_call();
-    import_errors2 = require("./client.js");
+    import_errors3 = require("./client.js");
     init_fresh_token();
     init_token_names();
     TIMEOUT_MS2 = 8e3;
@@ -7745,7 +7743,7 @@ async function bearerLoginOf(properties, options, environment) {
   return async () => {
     const token = await tokens();
     if (!BEARER_TOKEN.test(token))
-      throw new import_errors3.KafkaError(
+      throw new import_errors4.KafkaError(
         "SASL_AUTHENTICATION_FAILED",
         `${ENDPOINT} has returned something that is not a token.`
       );
@@ -7775,7 +7773,7 @@ async function tokenInFile(url) {
   try {
     return decodeText(await (0, import_promises4.readFile)(url)).trim();
   } catch (error) {
-    throw new import_errors3.KafkaError(
+    throw new import_errors4.KafkaError(
       "SASL_AUTHENTICATION_FAILED",
       `The file of ${ENDPOINT} cannot be read: ${error.message}`
     );
@@ -7821,14 +7819,14 @@ function unsecuredTokens(options) {
 function withPrefix(options, prefix) {
   return [...options].filter(([name]) => name.startsWith(prefix)).map(([name, value]) => [name.slice(prefix.length), value]);
 }
-var import_promises4, import_config_error6, import_errors3, import_properties, ENDPOINT, OF_KAFKA, BEARER_TOKEN;
+var import_promises4, import_config_error6, import_errors4, import_properties, ENDPOINT, OF_KAFKA, BEARER_TOKEN;
 var init_properties = __esm({
   "client/oauth/properties.ts"() {
     "use strict";
     init_node_20();
     import_promises4 = __toESM(require_promises(), 1);
     import_config_error6 = require("./client.js");
-    import_errors3 = require("./client.js");
+    import_errors4 = require("./client.js");
     init_text_file();
     import_properties = require("./client.js");
     init_token_endpoint();
@@ -8170,86 +8168,6 @@ function answerOf(url, reply) {
   throw new RegistryError(`${nameOf(url)} says: ${reason}.`, status, code);
 }
 
-// schemas/serdes/registry-properties.ts
-init_node_20();
-
-// client/address.ts
-init_node_20();
-
-// schemas/serdes/registry-properties.ts
-var import_properties2 = require("./client.js");
-var import_config_error8 = require("./client.js");
-var PREFIX = "schema.registry.";
-var REGISTRY_URL = `${PREFIX}url`;
-async function registryOptionsOf(properties, { environment = process.env, cluster } = {}) {
-  await properties.resolve(environment);
-  const urls = properties.list(REGISTRY_URL) ?? [];
-  if (urls.length === 0) return void 0;
-  let isSecure;
-  try {
-    isSecure = urlsOf(urls).every(({ protocol }) => protocol === "https:");
-  } catch (error) {
-    throw new import_config_error8.ConfigError(`${REGISTRY_URL} is wrong. ${error.message}`);
-  }
-  const keys = properties.keys();
-  const own = new import_properties2.ClientProperties(
-    [
-      ...keys.filter((key) => /^(basic|bearer)\.auth\./.test(key)),
-      ...keys.filter((key) => key.startsWith(PREFIX))
-    ].map((key) => [key.replace(PREFIX, ""), properties.text(key)])
-  );
-  const hasTls = own.keys().some((key) => key.startsWith("ssl."));
-  const tls = hasTls || isSecure && !cluster?.tls ? await (await Promise.resolve().then(() => (init_tls_properties(), tls_properties_exports))).tlsOf(own, environment) : cluster?.tls;
-  const inherited = isSecure || !cluster?.tls ? cluster?.login : void 0;
-  return {
-    urls,
-    login: await loginOf2(own, properties, environment) ?? inherited,
-    tls: typeof tls === "object" ? tls : void 0,
-    headers: headersOf(own)
-  };
-}
-async function loginOf2(own, all, environment) {
-  const basic = own.text("basic.auth.credentials.source") ? own.choice("basic.auth.credentials.source", ["URL", "USER_INFO", "SASL_INHERIT"]) : void 0;
-  const bearer = own.text("bearer.auth.credentials.source") ? own.choice("bearer.auth.credentials.source", [
-    "STATIC_TOKEN",
-    "OAUTHBEARER",
-    "SASL_OAUTHBEARER_INHERIT"
-  ]) : void 0;
-  const needed = (key) => {
-    const value = own.text(key);
-    if (!value) throw new import_config_error8.ConfigError(`Authentication at the schema registry needs ${key}.`);
-    return value;
-  };
-  if (basic === "SASL_INHERIT" || bearer === "SASL_OAUTHBEARER_INHERIT")
-    return (await Promise.resolve().then(() => (init_login_properties(), login_properties_exports))).loginOf(all, environment);
-  if (bearer === "OAUTHBEARER") {
-    const url = needed("bearer.auth.issuer.endpoint.url");
-    if (!URL.canParse(url)) throw new import_config_error8.ConfigError("bearer.auth.issuer.endpoint.url must begin with https://");
-    const tokens = (await Promise.resolve().then(() => (init_token_endpoint(), token_endpoint_exports))).tokensFrom({
-      url: new URL(url),
-      clientId: needed("bearer.auth.client.id"),
-      clientSecret: needed("bearer.auth.client.secret"),
-      scope: own.text("bearer.auth.scope")
-    });
-    return async () => ({ token: await tokens() });
-  }
-  if (bearer === "STATIC_TOKEN" || own.text("bearer.auth.token"))
-    return { token: needed("bearer.auth.token") };
-  if (basic !== "USER_INFO" && !own.text("basic.auth.user.info")) return void 0;
-  const [, user, password] = /^([^:]*):(.*)$/s.exec(needed("basic.auth.user.info")) ?? [];
-  if (user === void 0) throw new import_config_error8.ConfigError("basic.auth.user.info must be USER:PASSWORD.");
-  return { user, password };
-}
-function headersOf(own) {
-  const keys = {
-    "target-sr-cluster": "bearer.auth.logical.cluster",
-    "confluent-identity-pool-id": "bearer.auth.identity.pool.id"
-  };
-  return Object.fromEntries(
-    Object.entries(keys).flatMap(([header, key]) => own.text(key) ? [[header, own.text(key)]] : [])
-  );
-}
-
 // schemas/serdes/registry-client.ts
 var SchemaRegistry = class {
   #calls;
@@ -8330,6 +8248,86 @@ function versionOf(answer) {
   const { subject, version } = Object(answer);
   if (typeof subject !== "string" || typeof version !== "number") throw unexpected("a version");
   return { ...textOf2(answer), subject, version, id: idOf(answer) };
+}
+
+// schemas/serdes/registry-properties.ts
+init_node_20();
+
+// client/address.ts
+init_node_20();
+
+// schemas/serdes/registry-properties.ts
+var import_properties2 = require("./client.js");
+var import_config_error8 = require("./client.js");
+var PREFIX = "schema.registry.";
+var REGISTRY_URL = `${PREFIX}url`;
+async function registryOptionsOf(properties, { environment = process.env, cluster } = {}) {
+  await properties.resolve(environment);
+  const urls = properties.list(REGISTRY_URL) ?? [];
+  if (urls.length === 0) return void 0;
+  let isSecure;
+  try {
+    isSecure = urlsOf(urls).every(({ protocol }) => protocol === "https:");
+  } catch (error) {
+    throw new import_config_error8.ConfigError(`${REGISTRY_URL} is wrong. ${error.message}`);
+  }
+  const keys = properties.keys();
+  const own = new import_properties2.ClientProperties(
+    [
+      ...keys.filter((key) => /^(basic|bearer)\.auth\./.test(key)),
+      ...keys.filter((key) => key.startsWith(PREFIX))
+    ].map((key) => [key.replace(PREFIX, ""), properties.text(key)])
+  );
+  const hasTls = own.keys().some((key) => key.startsWith("ssl."));
+  const tls = hasTls || isSecure && !cluster?.tls ? await (await Promise.resolve().then(() => (init_tls_properties(), tls_properties_exports))).tlsOf(own, environment) : cluster?.tls;
+  const inherited = isSecure || !cluster?.tls ? cluster?.login : void 0;
+  return {
+    urls,
+    login: await loginOf2(own, properties, environment) ?? inherited,
+    tls: typeof tls === "object" ? tls : void 0,
+    headers: headersOf(own)
+  };
+}
+async function loginOf2(own, all, environment) {
+  const basic = own.text("basic.auth.credentials.source") ? own.choice("basic.auth.credentials.source", ["URL", "USER_INFO", "SASL_INHERIT"]) : void 0;
+  const bearer = own.text("bearer.auth.credentials.source") ? own.choice("bearer.auth.credentials.source", [
+    "STATIC_TOKEN",
+    "OAUTHBEARER",
+    "SASL_OAUTHBEARER_INHERIT"
+  ]) : void 0;
+  const needed = (key) => {
+    const value = own.text(key);
+    if (!value) throw new import_config_error8.ConfigError(`Authentication at the schema registry needs ${key}.`);
+    return value;
+  };
+  if (basic === "SASL_INHERIT" || bearer === "SASL_OAUTHBEARER_INHERIT")
+    return (await Promise.resolve().then(() => (init_login_properties(), login_properties_exports))).loginOf(all, environment);
+  if (bearer === "OAUTHBEARER") {
+    const url = needed("bearer.auth.issuer.endpoint.url");
+    if (!URL.canParse(url)) throw new import_config_error8.ConfigError("bearer.auth.issuer.endpoint.url must begin with https://");
+    const tokens = (await Promise.resolve().then(() => (init_token_endpoint(), token_endpoint_exports))).tokensFrom({
+      url: new URL(url),
+      clientId: needed("bearer.auth.client.id"),
+      clientSecret: needed("bearer.auth.client.secret"),
+      scope: own.text("bearer.auth.scope")
+    });
+    return async () => ({ token: await tokens() });
+  }
+  if (bearer === "STATIC_TOKEN" || own.text("bearer.auth.token"))
+    return { token: needed("bearer.auth.token") };
+  if (basic !== "USER_INFO" && !own.text("basic.auth.user.info")) return void 0;
+  const [, user, password] = /^([^:]*):(.*)$/s.exec(needed("basic.auth.user.info")) ?? [];
+  if (user === void 0) throw new import_config_error8.ConfigError("basic.auth.user.info must be USER:PASSWORD.");
+  return { user, password };
+}
+function headersOf(own) {
+  const keys = {
+    "target-sr-cluster": "bearer.auth.logical.cluster",
+    "confluent-identity-pool-id": "bearer.auth.identity.pool.id"
+  };
+  return Object.fromEntries(
+    Object.entries(keys).flatMap(([header, key]) => own.text(key) ? [[header, own.text(key)]] : [])
+  );
 }
 
 // schemas/serdes/serde.ts

@@ -183,9 +183,6 @@ __export(api_exports, {
 module.exports = __toCommonJS(api_exports);
 init_node_20();
 
-// streams/dsl/api.ts
-init_node_20();
-
 // streams/serdes.ts
 init_node_20();
 var import_node_buffer2 = __toESM(require_node_buffer(), 1);

@@ -1,5 +1,5 @@
 /** The options of a mirror, and their keys in mirror.properties. */
-import type { ClusterOptions } from '../client/cluster.ts'
+import type { ClusterOptions } from '../client/cluster-options.ts'
 import { ClientProperties, clusterOptionsOf, given } from '../client/properties.ts'
 import { ConfigError } from '../common/properties/config-error.ts'
 import type { Clock } from '../common/runtime/clock.ts'

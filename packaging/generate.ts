@@ -1,12 +1,11 @@
 /**
- * `npm run generate`: writes bin/, lib/, Grafana's dashboard, and the commands and private paths in package.json. Run it after you add a
- * source, and after a change of client/, common/, testing/, console/page/ or a dependency. With `--check` it only names the outdated files.
+ * `npm run generate`: writes bin/, lib/, Grafana's dashboard, and the commands in package.json. Run it after a change of client/, common/,
+ * testing/, console/page/ or a dependency. With `--check` it only names the outdated files.
  */
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { dashboard } from '../provision/monitoring/dashboard.ts'
-import { closedExports } from './import-paths.ts'
 import { commands, launchers } from './launchers.ts'
 import { libraries } from './libraries.ts'
 import { page } from './page.ts'
@@ -34,9 +33,7 @@ const texts: Record<string, string> = {
   ...(await libraries()),
   ...(await page()),
   'config/grafana-dashboard.json': `${JSON.stringify(dashboard(), undefined, 2)}\n`,
-  'package.json': editedJson('package.json', (manifest) =>
-    Object.assign(manifest, { bin: commands(), exports: closedExports(manifest, '.') }),
-  ),
+  'package.json': editedJson('package.json', (manifest) => Object.assign(manifest, { bin: commands() })),
   'package-lock.json': editedJson('package-lock.json', editLock),
 }
 const stale = [...new Set([...Object.keys(texts), ...globSync('{bin,lib}/**/*.*')])].filter(

@@ -41,7 +41,7 @@ function prepareLibraries(): string {
     version: `${version}-libraries`,
     license,
     exports: {
-      './client': { ...exports['./client'], default: './lib/client.js' },
+      './client': exports['./client'],
       './schemas': exports['./schemas'],
       './streams': exports['./streams'],
       // It only says what to install.

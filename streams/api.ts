@@ -1,5 +1,44 @@
 /** What applications get from `brokerkit/streams`. After a change, run `npm run generate`. */
-export * from './dsl/api.ts'
+export type {
+  Processor,
+  ProcessorContext,
+  RecordDetails,
+  StoreDefinition,
+  TimerDefinition,
+  Timers,
+  ValueProcessorContext,
+} from './operators/processor.ts'
+export {
+  bytes,
+  double,
+  int,
+  json,
+  type JsonOptions,
+  long,
+  type Serde,
+  sessionWindowed,
+  text,
+  timeWindowed,
+  type Windowed,
+} from './serdes.ts'
+export type { KeyValueStore, SessionStore, WindowEntry, WindowStore } from './stores/typed-stores.ts'
+export { type SourceOptions, StreamsBuilder, type TableOptions } from './dsl/builder.ts'
+export { captured, type CapturedOptions } from './dsl/captured.ts'
+export type { CogroupedKStream, SessionCogroup, WindowedCogroup } from './dsl/cogrouped-stream.ts'
+export type { KGroupedStream, SessionWindowedKStream, TimeWindowedKStream } from './dsl/grouped-stream.ts'
+export type { Named, SerdeOptions, StoreOptions } from './dsl/options.ts'
+export { keyValueStore, sessionStore, timerStore, windowStore } from './dsl/store-definitions.ts'
+export type {
+  AsyncOptions,
+  GlobalJoinOptions,
+  KeyValue,
+  KStream,
+  ProcessOptions,
+  StreamJoinOptions,
+} from './dsl/stream.ts'
+export type { ForeignKeyOptions, GlobalKTable, KGroupedTable, KTable } from './dsl/table.ts'
+export type { SessionOptions, SlidingOptions, WindowOptions } from './dsl/windows.ts'
+
 export type { Duration } from './duration.ts'
 export { type Place, StreamsError } from './errors.ts'
 export { type ClusterStoreView, KafkaStreams, type StreamsStatus } from './kafka-streams.ts'

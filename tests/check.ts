@@ -1,4 +1,4 @@
-/** `npm run check`: types, lint, format, generated files, docs, who imports whom, and the lanes' budgets. It runs every step, and prints the steps that fail. */
+/** `npm run check`: types, lint, format, unused code, generated files, docs, who imports whom, and the lanes' budgets. It runs every step, and prints the steps that fail. */
 import path from 'node:path'
 
 import { Command } from 'commander'
@@ -11,6 +11,7 @@ const STEPS = [
   ['tsc', '--project', 'console/page'],
   ['oxlint', '--type-aware', '--deny-warnings'],
   ['oxfmt', '--check', '.'],
+  ['knip', '--no-progress'],
   ['node', 'packaging/generate.ts', '--check'],
   [
     'node',
@@ -23,7 +24,7 @@ const STEPS = [
 
 new Command('npm run check')
   .description(
-    'Checks types, lint, format, generated files, layers, docs, and the budgets of the test lanes.',
+    'Checks types, lint, format, unused code, generated files, layers, docs, and the budgets of the test lanes.',
   )
   .parse()
 

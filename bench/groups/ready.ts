@@ -1,5 +1,5 @@
 /** Waits until a broker serves groups. */
-import { partitionOfKey } from '../../broker/coordinator/java-hash.ts'
+import { partitionOfKey } from '../../common/protocol/java-hash.ts'
 import { FindCoordinator } from '../../common/protocol/apis/find-coordinator.ts'
 import { OffsetFetch } from '../../common/protocol/apis/offset-fetch.ts'
 import { errorName } from '../../common/protocol/errors.ts'

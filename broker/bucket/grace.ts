@@ -1,5 +1,6 @@
 /** Segments that leave a partition's log are set aside in its manifest, until their grace is over. All is pure. */
-import type { Config, TopicConfig } from '../config/config.ts'
+import type { Config } from '../config/config.ts'
+import type { TopicConfig } from '../config/topic-config.ts'
 import type { Edition, EndedEdition, Manifest, SetAside } from './manifest.ts'
 import { isInternalTopic } from '../metadata/topic-names.ts'
 

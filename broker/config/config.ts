@@ -25,8 +25,6 @@ import { takeOlderListener } from './older-listeners.ts'
 import { parsePropertyLines } from '../../common/properties/properties-file.ts'
 import { TopicConfig } from './topic-config.ts'
 
-export { TopicConfig } from './topic-config.ts'
-
 /** By the name of the setting in lower case, which may have the prefix of a listener. */
 type Values = ReadonlyMap<string, ConfigValue>
 

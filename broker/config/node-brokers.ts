@@ -8,8 +8,6 @@
  *   2       node.id + 2000  each + 2000       the same
  */
 
-export * from '../../common/broker-ids.ts'
-
 /** A broker also keeps a part of a second core busy, with the kernel's work, its threads and its garbage. */
 export const CORES_PER_BROKER = 2
 const MAX_AUTOMATIC = 4

@@ -2,7 +2,8 @@
 import { Config, type NodeOfBroker } from './config.ts'
 import { ConfigError } from '../../common/properties/config-error.ts'
 import type { ConfigValue } from './key-row.ts'
-import { automaticProcesses, BROKER_STEP, directoryOfBroker, portOfBroker } from './node-brokers.ts'
+import { automaticProcesses, directoryOfBroker } from './node-brokers.ts'
+import { BROKER_STEP, portOfBroker } from '../../common/broker-ids.ts'
 
 const MAX_PORT = 65_535
 

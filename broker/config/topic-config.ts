@@ -53,7 +53,7 @@ export class TopicConfig {
 }
 
 /** The value for topics that do not override `key`. */
-export function topicDefault(config: Config, key: TopicKey): ConfigValue {
+function topicDefault(config: Config, key: TopicKey): ConfigValue {
   for (const synonym of TOPIC_KEYS[key].broker) {
     const value = config.exact(synonym.key)
     if (value === null || !config.isSet(synonym.key)) continue

@@ -13,7 +13,7 @@ import { StoreUnavailableError } from '../metadata/store.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
-import { partitionOfKey } from './java-hash.ts'
+import { partitionOfKey } from '../../common/protocol/java-hash.ts'
 
 /** The default replication factor is lowered only after the number of live brokers has not changed for this long. */
 const SETTLED_AFTER_MS = 3000

@@ -19,9 +19,6 @@ import { string } from '../metadata/json-values.ts'
 import { post, type Reply, type ServiceOptions, textOf, urlOf } from './key-service.ts'
 import { type MasterKey, MasterKeyLostError, type Wrapping } from './master-key.ts'
 
-// Earlier releases offered it here.
-export { signed }
-
 /** A key that is disabled, or waits for its deletion, can come back. */
 const LOST = new Set(['NotFoundException', 'InvalidCiphertextException', 'IncorrectKeyException'])
 

@@ -21,8 +21,6 @@ export type KeyVersions = ReadonlyMap<string, Buffer>
 
 export const keyFileIn = (folder: string, name: string): string => path.join(folder, `${name}.key`)
 
-export { isKeyFile } from '../config/keys/broker-encryption.ts'
-
 /** Names a version, and gives nothing of it away. */
 export function fingerprintOf(secret: Buffer): string {
   return createHash('sha256').update('brokerkit master key ').update(secret).digest('hex').slice(0, 16)

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { MissingKey } from '../metadata/image.ts'
 import { SerialQueue } from '../../common/runtime/queue.ts'
 import { repeat } from '../../common/runtime/repeat.ts'
-import { isKeyFile } from './key-file.ts'
+import { isKeyFile } from '../config/keys/broker-encryption.ts'
 import type { KeyRing, KeyRingOptions } from './key-ring.ts'
 
 /** While a key is missing, checks come this often. So the report ends soon after the fix. */

@@ -4,14 +4,15 @@
  * succeeds or fails on its own.
  */
 import { isIP } from 'node:net'
-import { alterSettings, checkSettingsCount, type Settings, settingsAt } from '../metadata/alter-settings.ts'
+import { alterSettings, checkSettingsCount, settingsAt } from '../metadata/alter-settings.ts'
+import type { Settings } from '../metadata/readable-values.ts'
 import {
   QUOTA_ENTITY_TYPES,
   type QuotaEntity,
   type QuotaEntityType,
   quotaKey,
 } from '../metadata/client-quotas.ts'
-import { isScramMechanism } from '../metadata/security-keys.ts'
+import { isScramMechanism } from '../../common/security/scram.ts'
 import type { AlterClientQuotas } from '../../common/protocol/apis/alter-client-quotas.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { lazyMap } from '../../common/protocol/lazy-list.ts'

@@ -8,7 +8,7 @@ import { alterResources, RESOURCE, type ResourceChange } from './support/config-
 import { failedResources } from './support/config-resources.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { keptBrokerKeys, keptTopicKeys } from './support/kept-settings.ts'
-import type { Settings } from '../metadata/alter-settings.ts'
+import type { Settings } from '../metadata/readable-values.ts'
 import { isWithoutBackup } from '../bucket/left-out.ts'
 
 type Resource = RequestOf<typeof AlterConfigs>['resources'][number]

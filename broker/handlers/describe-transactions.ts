@@ -42,7 +42,7 @@ async function find(transactionalId: string, context: RequestContext): Promise<(
 }
 
 /** The result for a transactional id that cannot be described. */
-export function notDescribed(transactionalId: string, errorCode: number): Described {
+function notDescribed(transactionalId: string, errorCode: number): Described {
   return {
     errorCode,
     transactionalId,

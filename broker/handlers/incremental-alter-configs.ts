@@ -3,7 +3,7 @@
  * elements of lists (KIP-339).
  */
 import { formatValue, type KeyRow } from '../config/key-row.ts'
-import type { Settings } from '../metadata/alter-settings.ts'
+import type { Settings } from '../metadata/readable-values.ts'
 import type { IncrementalAlterConfigs } from '../../common/protocol/apis/incremental-alter-configs.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { RequestOf } from '../../common/protocol/schema.ts'

@@ -19,7 +19,7 @@ import {
   MIN_ITERATIONS,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-} from '../security/credentials.ts'
+} from '../../common/security/scram.ts'
 import { removeEndedTokens } from '../security/tokens.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { type Audit, changes } from './support/audit-summaries.ts'

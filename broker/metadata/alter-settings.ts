@@ -2,11 +2,9 @@
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { alterValues, type ChangingMetadata } from './alter-values.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
-import { decodeConfigs, encodeConfigs } from './keys.ts'
+import { decodeConfigs, encodeConfigs } from './json-values.ts'
 import { cannotChange, checkSettings, type Settings } from './readable-values.ts'
 import type { Change, Condition } from './store.ts'
-
-export type { Settings } from './readable-values.ts'
 
 /** Apache Kafka's limit for the changes of one request. Every broker reads the settings under a key in one turn. */
 const MAX_SETTINGS = 10_000

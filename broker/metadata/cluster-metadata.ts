@@ -12,7 +12,7 @@ import { GatheredUpdates } from './gathered-updates.ts'
 import { ImageFold } from './image-fold.ts'
 import type { BrokerRegistration, ImageDelta, MetadataImage, PartitionImage, TopicImage } from './image.ts'
 import * as keys from './keys.ts'
-import { encodeConfigs } from './json-values.ts'
+import { decodeConfigs, encodeConfigs } from './json-values.ts'
 import { newUuid } from './new-uuid.ts'
 import { userKey } from './security-keys.ts'
 import type { NewCluster } from '../storage/directories/formatting.ts'
@@ -294,7 +294,7 @@ export class ClusterMetadata {
   #settingsLeftBy(name: string): ReadonlyMap<string, string> {
     const entry = this.entry(keys.topicConfigKey(name))
     try {
-      return entry === undefined ? new Map() : lastingSettings(keys.decodeConfigs(entry.value))
+      return entry === undefined ? new Map() : lastingSettings(decodeConfigs(entry.value))
     } catch {
       return new Map()
     }
@@ -526,5 +526,5 @@ export class ClusterMetadata {
 }
 
 function settingsChange(topic: string, settings: ReadonlyMap<string, string>): Change {
-  return { key: keys.topicConfigKey(topic), value: settings.size > 0 ? keys.encodeConfigs(settings) : null }
+  return { key: keys.topicConfigKey(topic), value: settings.size > 0 ? encodeConfigs(settings) : null }
 }

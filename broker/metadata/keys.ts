@@ -21,8 +21,6 @@ import { array, integer, object, parseObject } from './json-values.ts'
 import { aclResourceOf, tokenIdOf } from './security-keys.ts'
 import { NO_REPLICAS, type ReplicaSet } from './unavailable-replicas.ts'
 
-export { decodeConfigs, encodeConfigs } from './json-values.ts'
-
 export const CLUSTER_ID_KEY = '/cluster/id'
 export const CONTROLLER_KEY = '/controller'
 export const CONTROLLER_EPOCH_KEY = '/controller_epoch'

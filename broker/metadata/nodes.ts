@@ -3,7 +3,7 @@
  * cluster counts copies or opinions (docs/design/cores.md).
  */
 import type { Config } from '../config/config.ts'
-import { isBrokerOf } from '../config/node-brokers.ts'
+import { isBrokerOf } from '../../common/broker-ids.ts'
 import type { BrokerRegistration } from './image.ts'
 
 /** The registered brokers, by id. */

@@ -13,6 +13,7 @@ import { isTopicKey, TOPIC_KEYS } from '../config/topic-keys.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import { type ClientQuota, limitsOf, type QuotaEntity } from './client-quotas.ts'
+import { decodeConfigs, encodeConfigs } from './json-values.ts'
 import * as keys from './keys.ts'
 import type { Entry } from './store.ts'
 
@@ -139,7 +140,7 @@ const SETTINGS: Partial<Record<keys.KeyMeaning['kind'], ValueKind<Settings>>> = 
 export function checkSettings(key: string, given: Settings): void {
   const kind = keys.meaningOf(key)?.kind
   try {
-    if (kind !== undefined) SETTINGS[kind]?.decode(keys.encodeConfigs(given))
+    if (kind !== undefined) SETTINGS[kind]?.decode(encodeConfigs(given))
   } catch (error) {
     const { message } = error as Error
     throw new KafkaError(
@@ -156,7 +157,7 @@ export function quotaOf(entity: QuotaEntity): ValueKind<ClientQuota> {
   const quota = (given: Settings): ClientQuota => ({ entity, limits: limitsOf(given) })
   return {
     decode(text) {
-      const given = keys.decodeConfigs(text)
+      const given = decodeConfigs(text)
       const wrong = [...given].find(([key, value]) => LIMIT.test(key) && Number.isNaN(Number(value)))
       if (wrong !== undefined) throw new Error(`${wrong.join('=')}: must be a number`)
       return quota(given)
@@ -178,7 +179,7 @@ function settings(
 ): ValueKind<Settings> {
   return {
     decode(text) {
-      const given = keys.decodeConfigs(text)
+      const given = decodeConfigs(text)
       for (const [key, value] of given) {
         const problem = problemOf(rowOf(key), value)
         if (problem !== undefined) throw new Error(`${key}=${value}: ${problem}`)
@@ -196,7 +197,7 @@ function settings(
 
 function settingsIn(text: string): Settings {
   try {
-    return keys.decodeConfigs(text)
+    return decodeConfigs(text)
   } catch {
     return new Map()
   }

@@ -26,15 +26,6 @@ import {
   type ScramMechanism,
 } from '../../common/security/scram.ts'
 
-export {
-  isScramMechanism,
-  MAX_ITERATIONS,
-  MIN_ITERATIONS,
-  SCRAM_MECHANISMS,
-  type ScramCredential,
-  type ScramMechanism,
-}
-
 /** The longest name of a user, a principal, a host or a resource that may be stored. */
 export const MAX_NAME_BYTES = 1_024
 

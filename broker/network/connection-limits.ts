@@ -22,7 +22,7 @@ export function connectionLimits(config: Config): Omit<ConnectionLimits, 'rateOf
 }
 
 /** Parses "address:number,address:number". Ignores entries that do not have this form. */
-export function parseOverrides(text: string): ReadonlyMap<string, number> {
+function parseOverrides(text: string): ReadonlyMap<string, number> {
   const entries = text.split(',').flatMap((entry) => {
     const match = /^\s*\[?(.+?)\]?\s*:\s*(\d+)\s*$/.exec(entry)
     return match === null ? [] : [[match[1]!, Number(match[2])] as const]

@@ -2,7 +2,7 @@
  * Implements acks=all for one partition. Enough replicas must be in sync when the records arrive. The client
  * gets its answer when all in-sync replicas have the records.
  */
-import type { TopicConfig } from '../config/config.ts'
+import type { TopicConfig } from '../config/topic-config.ts'
 import type { PartitionImage } from '../metadata/image.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Clock } from '../../common/runtime/clock.ts'

@@ -97,7 +97,7 @@ export interface BrokerLiveness {
  * Whether the follower may be in the ISR as far as its broker is concerned. False until it fetches in this
  * leader epoch.
  */
-export function isEligible(follower: Follower, brokers: BrokerLiveness): boolean {
+function isEligible(follower: Follower, brokers: BrokerLiveness): boolean {
   return (
     follower.endOffset !== -1 &&
     brokers.epoch(follower.id) === follower.brokerEpoch &&

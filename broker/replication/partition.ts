@@ -13,7 +13,7 @@
  * - acks=all is answered when the high watermark has passed the records. So it never depends on the metadata quorum.
  *   While the quorum does not answer, the ISR does not change.
  */
-import type { TopicConfig } from '../config/config.ts'
+import type { TopicConfig } from '../config/topic-config.ts'
 import type { PartitionImage } from '../metadata/image.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Clock } from '../../common/runtime/clock.ts'

@@ -2,8 +2,6 @@
 import type { MetadataImage } from '../metadata/image.ts'
 import type { ScramCredential, ScramMechanism } from '../../common/security/scram.ts'
 
-export * from '../../common/security/scram.ts'
-
 export function credentialOf(
   image: Pick<MetadataImage, 'credentials'>,
   user: string,

@@ -2,7 +2,12 @@
 import { randomBytes } from 'node:crypto'
 
 import { encodeCredential } from '../metadata/security-keys.ts'
-import { credentialFrom, MIN_ITERATIONS, saltPassword, type ScramMechanism } from './credentials.ts'
+import {
+  credentialFrom,
+  MIN_ITERATIONS,
+  saltPassword,
+  type ScramMechanism,
+} from '../../common/security/scram.ts'
 
 export interface FirstPassword {
   readonly name: string

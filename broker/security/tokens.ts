@@ -23,9 +23,7 @@ import {
   saltPassword,
   type ScramCredential,
   type ScramMechanism,
-} from './credentials.ts'
-
-export type { DelegationToken } from '../metadata/security-keys.ts'
+} from '../../common/security/scram.ts'
 
 /** A user needs no right to create a token. These limits keep users from filling the quorum. */
 const MAX_TOKENS_OF_REQUESTER = 500

@@ -17,5 +17,3 @@ export const measureSpace: MeasureSpace = async (directory) => {
   const [{ dev }, { bsize, blocks, bavail }] = await Promise.all([stat(directory), statfs(directory)])
   return { fileSystem: String(dev), totalBytes: blocks * bsize, usableBytes: bavail * bsize }
 }
-
-export { formatBytes } from '../../common/units.ts'

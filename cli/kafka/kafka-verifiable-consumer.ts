@@ -1,6 +1,7 @@
 /** kafka-verifiable-consumer: reads as a member of a group, and prints each event as a line of JSON. */
 import { partitionName } from '../../client/admin/leaders.ts'
-import type { ConsumedRecord, Consumer } from '../../client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../client/consumer/partition-reader.ts'
+import type { Consumer } from '../../client/consumer/consumer.ts'
 import type { ClientProperties } from '../../client/properties.ts'
 import { clientProperties, connect, CONNECTION_OPTIONS } from '../connect.ts'
 import {

@@ -1,5 +1,6 @@
 /** kafka-verifiable-producer: sends rising numbers, and prints the outcome of each as a line of JSON. */
-import type { DeliveryCallback, Producer } from '../../client/producer/producer.ts'
+import type { DeliveryCallback } from '../../client/producer/record.ts'
+import type { Producer } from '../../client/producer/producer.ts'
 import { clientProperties, CONNECTION_OPTIONS } from '../connect.ts'
 import { exceptionOf, messageOf, UsageError } from '../failures.ts'
 import type { Given, OptionTable } from '../options.ts'

@@ -28,8 +28,6 @@ export interface SaltedPassword {
 
 export type PasswordChange = { readonly set: SaltedPassword } | { readonly remove: ScramMechanism }
 
-export { MAX_ITERATIONS, MIN_ITERATIONS } from '../../common/security/scram.ts'
-
 export const MECHANISMS = Object.keys(SCRAM_MECHANISMS) as readonly ScramMechanism[]
 const SALT_BYTES = 24
 

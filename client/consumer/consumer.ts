@@ -13,14 +13,13 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { inspect, types } from 'node:util'
 
 import { KafkaError } from '../../common/protocol/errors.ts'
-import type { RecordHeader } from '../../common/protocol/record-codec.ts'
 import { aborted } from '../../common/runtime/aborted.ts'
 import { partitionName } from '../admin/leaders.ts'
 import { checkCluster, type Cluster, type RetryOptions, type TopicPartition } from '../cluster.ts'
 import { ClosedError } from '../errors.ts'
 import { checkedOptions, kindOf, type OptionRules } from '../option-check.ts'
 import { REBALANCE } from '../passing-errors.ts'
-import { STOP_TIMEOUT_MS, type StopOptions, withStop } from '../stop-signal.ts'
+import { STOP_TIMEOUT_MS, withStop } from '../stop-signal.ts'
 import { Background, TURN_MS } from './background.ts'
 import { Batches } from './batches.ts'
 import { Commits } from './commits.ts'
@@ -36,7 +35,7 @@ import type { ConsumedRecord, Place } from './partition-reader.ts'
 import { observe, Progress } from './progress.ts'
 import { isCalledByStream, STREAM_READS_AHEAD } from './read-ahead.ts'
 import { placeOfBatch, Readers } from './readers.ts'
-import { type HandlerFailure, type HandlerRetryOptions, Retries } from './retries.ts'
+import { Retries } from './retries.ts'
 import {
   type BatchHandler,
   type RecordHandler,
@@ -47,24 +46,6 @@ import {
 import { watchSignals } from './signal-watch.ts'
 import { StartOffsets } from './start-offsets.ts'
 import { type TopicPattern, TopicWatch } from './topic-watch.ts'
-
-export { consumerOptionsOf } from './options.ts'
-export type {
-  BatchHandler,
-  ConsumedRecord,
-  ConsumerOptions,
-  GroupMetadata,
-  HandlerFailure,
-  HandlerRetryOptions,
-  PartitionOffset,
-  Place,
-  RebalanceListeners,
-  RecordHandler,
-  RecordHeader,
-  RunBatchOptions,
-  RunOptions,
-  StopOptions,
-}
 
 export interface PollOptions {
   /** Default: no limit. */

@@ -90,6 +90,3 @@ function inTopics<Part>(
     }),
   )
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type PartitionFetch as Wish }

@@ -147,6 +147,3 @@ export class HandlerLoop {
     if (this.#running.size > 0 && this.#isOver) void this.#parts.commits.autoCommit()
   }
 }
-
-/** @deprecated Its place up to 0.5.0. */
-export type { RecordHandler } from './run-options.ts'

@@ -27,9 +27,6 @@ import {
 } from './transactions.ts'
 import { UnheardFailures } from './unheard-failures.ts'
 
-export { type ProducerOptions, producerOptionsOf } from './options.ts'
-export type { Bytes, Delivery, DeliveryCallback, Header, ProducerRecord } from './record.ts'
-
 export interface ProducerMetrics extends Readonly<SenderCounts> {
   readonly failedRecords: number
   /** The memory that batches have now. */

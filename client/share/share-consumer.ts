@@ -27,10 +27,6 @@ import {
 } from './options.ts'
 import { Workers, type WorkHandler } from './workers.ts'
 
-export { shareConsumerOptionsOf } from './options.ts'
-export { Reject } from './workers.ts'
-export type { Acknowledged, AcknowledgeType, ShareConsumerOptions, ShareRecord, WorkHandler }
-
 export interface WorkOptions extends StopOptions {
   /** How many handlers run at once. Default: 1. */
   readonly concurrency?: number | undefined

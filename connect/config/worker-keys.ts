@@ -2,7 +2,7 @@
 import { registryUrls } from '../convert/registry/urls.ts'
 import { type Configurable, setting, type ValuesOf } from '../plugin/settings.ts'
 
-export const MAX_TIMER_MS = 2 ** 31 - 1
+const MAX_TIMER_MS = 2 ** 31 - 1
 
 const milliseconds = (usual: number, doc: string) =>
   setting.integer({ default: usual, max: MAX_TIMER_MS, doc })

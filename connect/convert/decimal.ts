@@ -1,8 +1,6 @@
 /** Kafka's Decimal. A record has its digits as text. Its bytes are the digits without the point, in big-endian two's complement. */
-import { decimalText, scaledText, unscaledBytes, unscaledOf } from '../../schemas/formats/decimal.ts'
+import { scaledText, unscaledBytes, unscaledOf } from '../../schemas/formats/decimal.ts'
 import { LOGICAL, type Schema } from '../plugin/data.ts'
-
-export { decimalText, scaledText, unscaledBytes, unscaledOf }
 
 export function decimalSchema(scale: number): Schema {
   return { type: 'bytes', name: LOGICAL.decimal, version: 1, parameters: { scale: String(scale) } }

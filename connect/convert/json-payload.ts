@@ -1,6 +1,7 @@
 /** Turns parsed JSON into the value that its schema describes. Java reads a value of the wrong type as 0 or null. Here it is an error. */
 import { LOGICAL, type Schema, type Value } from '../plugin/data.ts'
-import { decimalText, scaledText, scaleOf, unscaledOf } from './decimal.ts'
+import { decimalText, scaledText, unscaledOf } from '../../schemas/formats/decimal.ts'
+import { scaleOf } from './decimal.ts'
 import { parseNumbersBy } from './json-text.ts'
 import {
   fieldOf,

@@ -1,6 +1,7 @@
 /** JSON text with exact integers. It is written byte for byte as Kafka's JsonConverter writes it, because keys decide partitions. */
 import { LOGICAL, type Schema, type Value } from '../plugin/data.ts'
-import { javaDecimal, scaleOf, unscaledBytes, unscaledOf } from './decimal.ts'
+import { javaDecimal, scaleOf } from './decimal.ts'
+import { unscaledBytes, unscaledOf } from '../../schemas/formats/decimal.ts'
 import { ExactNumber, fitsFloat64 } from './exact-number.ts'
 import { numberText } from './value-text.ts'
 import {

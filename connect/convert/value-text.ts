@@ -1,6 +1,7 @@
 /** Values as Java's `toString` prints them. Java prints only the address of bytes, so they are Base64 here. */
 import { LOGICAL, type Schema, type Value } from '../plugin/data.ts'
-import { javaDecimal, scaleOf, unscaledOf } from './decimal.ts'
+import { javaDecimal, scaleOf } from './decimal.ts'
+import { unscaledOf } from '../../schemas/formats/decimal.ts'
 import { ExactNumber } from './exact-number.ts'
 import { bufferOf, entriesOf, fieldOf, isList, isMap } from './values.ts'
 

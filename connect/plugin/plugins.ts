@@ -250,6 +250,3 @@ export function defineTransform<S extends Settings>(transform: Omit<Transform<S>
 export function definePredicate<S extends Settings>(predicate: Omit<Predicate<S>, 'kind'>): Predicate<S> {
   return { ...predicate, kind: 'predicate' }
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type SnapshotRequest as SnapshotWish }

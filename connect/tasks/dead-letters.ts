@@ -1,6 +1,7 @@
 /** What becomes of a sink's bad record: it stops the task, goes to the dead letter topic, or is skipped with a line in the log. */
-import type { ConsumedRecord } from '../../client/consumer/consumer.ts'
-import { Producer, producerOptionsOf } from '../../client/producer/producer.ts'
+import type { ConsumedRecord } from '../../client/consumer/partition-reader.ts'
+import { Producer } from '../../client/producer/producer.ts'
+import { producerOptionsOf } from '../../client/producer/options.ts'
 import type { Header } from '../../client/producer/record.ts'
 import type { SinkSettings } from '../config/connector-keys.ts'
 import { ensureTopic } from '../store/ensure-topic.ts'

@@ -1,5 +1,5 @@
 /** The way of a record between a connector and Kafka: its transforms and its converters. */
-import type { ConsumedRecord } from '../../client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../client/consumer/partition-reader.ts'
 import type { Header, ProducerRecord } from '../../client/producer/record.ts'
 import type { Catalog } from '../config/catalog.ts'
 import { CONNECTOR_KEYS } from '../config/connector-keys.ts'

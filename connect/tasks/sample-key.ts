@@ -1,7 +1,8 @@
 /** A made-up key for a schema. It is always the same, so its bytes differ only if all keys get other bytes. Sources store their hash. */
 import { isDeepStrictEqual } from 'node:util'
 
-import { scaledText, scaleOf } from '../convert/decimal.ts'
+import { scaledText } from '../../schemas/formats/decimal.ts'
+import { scaleOf } from '../convert/decimal.ts'
 import { isFields, TIME_UNITS_MS } from '../convert/values.ts'
 import { LOGICAL, type Schema, type Value } from '../plugin/data.ts'
 

@@ -5,14 +5,11 @@ import { listGroupOffsets, removeGroupMembers } from '../../client/admin/groups.
 import { partitionName } from '../../client/admin/leaders.ts'
 import { EARLIEST, listOffsets } from '../../client/admin/offsets.ts'
 import type { Cluster } from '../../client/cluster.ts'
-import {
-  type ConsumedRecord,
-  Consumer,
-  consumerOptionsOf,
-  type PartitionOffset,
-} from '../../client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../client/consumer/partition-reader.ts'
+import { Consumer } from '../../client/consumer/consumer.ts'
+import { consumerOptionsOf } from '../../client/consumer/options.ts'
+import { CommitFailedError, type PartitionOffset } from '../../client/consumer/group/offsets.ts'
 import { cooperativeStickyAssignor } from '../../client/consumer/group/assignors.ts'
-import { CommitFailedError } from '../../client/consumer/group/offsets.ts'
 import { errorCode } from '../../common/protocol/errors.ts'
 import { SINK_TABLE, type SinkSettings } from '../config/connector-keys.ts'
 import { REFILL_COPY } from '../plugin/advice.ts'

@@ -1,5 +1,6 @@
 /** MaskField hides values and keeps their types. */
-import { scaledText, scaleOf, unscaledOf } from '../convert/decimal.ts'
+import { scaledText, unscaledOf } from '../../schemas/formats/decimal.ts'
+import { scaleOf } from '../convert/decimal.ts'
 import { isList, isMap, isNumeric, kindOf } from '../convert/values.ts'
 import { LOGICAL, type Schema, type Value } from '../plugin/data.ts'
 import { setting } from '../plugin/settings.ts'

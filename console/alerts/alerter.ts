@@ -263,6 +263,3 @@ export class Alerter implements Office {
     cancel()
   }
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type AlerterContext as Surroundings }

@@ -489,8 +489,6 @@ export function behindMs({ rules }: AlertSettings): number {
   return durationOf(rules['group-late']?.behind ?? '') ?? 5 * 60_000
 }
 
-export { durationOf }
-
 /** In a pattern, `*` stands for any text. */
 export function matchesAny(patterns: readonly string[] | undefined, text: string): boolean {
   return patterns?.some((pattern) => matches(pattern, text)) ?? false

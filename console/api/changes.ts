@@ -144,6 +144,3 @@ export const deleteGroup = call<{ group: string }, null>('group.delete', 'offset
 export function managedFileAt(place: Session['place'] | undefined): string {
   return place === 'local' ? 'users.yaml' : 'cluster.yaml'
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type ResetRequest as ResetWish }

@@ -266,6 +266,3 @@ export function positionsText(positions: readonly Position[]): string {
     },
   ).join('; ')
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type ForwardRequest as ForwardWish }

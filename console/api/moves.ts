@@ -85,6 +85,3 @@ export const electPreferred = call<{ topic?: string }, { elected: number; failed
   'moves.elect',
   'moves',
 )
-
-/** @deprecated The name up to 0.5.0. */
-export { type MoveRequest as MoveWish }

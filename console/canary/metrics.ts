@@ -1,7 +1,7 @@
 /** The canary for Prometheus. Each console reports the brokers that it visits. */
 import type { Canary } from './canary.ts'
 
-export const CANARY_METRICS = {
+const CANARY_METRICS = {
   brokerkit_canary_up:
     '0 if the last probe of the canary to this broker has failed, or if its probes keep failing. Otherwise 1.',
   brokerkit_canary_seconds: 'Time of each step of that probe, in seconds.',

@@ -11,7 +11,7 @@ import { meanOf, Recent, SLOT_MS, SLOTS_IN_MINUTE } from './recent.ts'
 
 /** Seven days of this many series fit into `MAX_BYTES`, and their last hour takes 13 MB. */
 export const MAX_SERIES = 4500
-export const MAX_SPAN_MS = 7 * 86_400_000
+const MAX_SPAN_MS = 7 * 86_400_000
 /** With its journal, the file stays below 200 MB. */
 const MAX_BYTES = 195_000_000
 const MAX_POINTS = 720

@@ -1,6 +1,4 @@
 /** Opens the console's ports. On a host, a port that is taken must not stop the watching and the alerts. */
-import { once } from 'node:events'
-import type { AddressInfo, Server } from 'node:net'
 
 import type { Context } from '../parts.ts'
 
@@ -9,12 +7,6 @@ const AGAIN_MS = 5000
 export interface Place {
   readonly host: string
   readonly port: number
-}
-
-/** Returns the port. Earlier releases exported this function. */
-export async function listen(server: Server, { host, port }: Place): Promise<number> {
-  await once(server.listen({ host, port }), 'listening')
-  return (server.address() as AddressInfo).port
 }
 
 /**

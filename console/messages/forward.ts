@@ -1,7 +1,8 @@
 /** Copies records to another topic as the visitor, a portion at a time. It stops after the first portion with a failure. */
 import type { Cluster } from '../../client/cluster.ts'
 import { partitionOfKey } from '../../client/producer/partitioner.ts'
-import type { Producer, ProducerRecord } from '../../client/producer/producer.ts'
+import type { Producer } from '../../client/producer/producer.ts'
+import type { ProducerRecord } from '../../client/producer/record.ts'
 import type { Codec } from '../../common/protocol/compression.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Forward, ForwardAccount, Position } from '../api/messages.ts'

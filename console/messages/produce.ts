@@ -1,6 +1,8 @@
 /** Writes one record as the visitor. */
 import type { Cluster, TopicMetadata } from '../../client/cluster.ts'
-import { type Delivery, Producer, type ProducerOptions } from '../../client/producer/producer.ts'
+import type { Delivery } from '../../client/producer/record.ts'
+import { Producer } from '../../client/producer/producer.ts'
+import type { ProducerOptions } from '../../client/producer/options.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { NewRecord } from '../api/messages.ts'
 import { Refusal } from '../http/handler.ts'

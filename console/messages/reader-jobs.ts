@@ -126,6 +126,3 @@ function slotsByKind(): Record<keyof Jobs, readonly Slots[]> {
 function stopping(): Refusal {
   return new Refusal('busy', 'The console is stopping. Try again in a moment.')
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type ReaderContext as Surroundings }

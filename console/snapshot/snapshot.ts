@@ -150,16 +150,3 @@ export interface OffsetSnapshot {
 }
 
 export type QueueSnapshot = Omit<ShareGroupOffset, 'startOffset' | 'leaderEpoch' | 'lag'>
-
-/** @deprecated The names up to 0.5.0. */
-export type {
-  BrokerSnapshot as BrokerPicture,
-  ClusterSnapshot as Picture,
-  DiskSnapshot as DiskPicture,
-  GroupSnapshot as GroupPicture,
-  MemberSnapshot as MemberPicture,
-  NodeSnapshot as NodePicture,
-  OffsetSnapshot as OffsetPicture,
-  PartitionSnapshot as PartitionPicture,
-  TopicSnapshot as TopicPicture,
-}

@@ -321,6 +321,3 @@ class Survey implements SnapshotSource {
     }
   }
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { startSnapshots as startPicture }

@@ -7,7 +7,7 @@ import type { MirrorStatus } from '../../common/mirror.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { mirroredTopics } from '../../diagnosis/mirror-problems.ts'
 
-export const SNAPSHOT_METRICS = {
+const SNAPSHOT_METRICS = {
   kafka_consumergroup_lag: 'Records in a partition that the group has not committed yet.',
   kafka_consumergroup_current_offset: 'Offset that the group has committed in a partition.',
   kafka_consumergroup_lag_seconds:
@@ -180,6 +180,3 @@ function labelsOf(label: string, group: string, topic?: string): string {
 function escaped(label: string): string {
   return label.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { SNAPSHOT_METRICS as PICTURE_METRICS }

@@ -1,6 +1,7 @@
 /** A visitor who is logged in to Kafka: a client of their own, and what Kafka lets them describe. The password or token is only in this object. */
 import { listGroups } from '../../client/admin/groups.ts'
-import { Cluster, type ClusterOptions } from '../../client/cluster.ts'
+import { Cluster } from '../../client/cluster.ts'
+import type { ClusterOptions } from '../../client/cluster-options.ts'
 import { checked } from '../../client/errors.ts'
 import { ClientProperties, clusterOptionsOf } from '../../client/properties.ts'
 import { DescribeCluster } from '../../common/protocol/apis/describe-cluster.ts'

@@ -1,6 +1,7 @@
 /** A broker names a user's salt at the beginning of each login, to anybody. A new password has a new salt. */
 import { parseAddress } from '../../client/address.ts'
-import { Cluster, type ClusterOptions } from '../../client/cluster.ts'
+import { Cluster } from '../../client/cluster.ts'
+import type { ClusterOptions } from '../../client/cluster-options.ts'
 import { Connection } from '../../client/connection.ts'
 import { checked } from '../../client/errors.ts'
 import { SaslAuthenticate } from '../../common/protocol/apis/sasl-authenticate.ts'

@@ -1,6 +1,6 @@
 /** Reads the recorded runs of a cluster, and formats them for people. */
 import { connectWherePossible, disconnect, type HostsTarget } from '../hosts/fleet.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { newest, recordsOn, runText, type AppliedRun } from './record.ts'
 import { valueText } from './values.ts'

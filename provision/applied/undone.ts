@@ -1,5 +1,5 @@
 /** Finds the changes that a checkout would undo although it has never seen them, and says what to do about them. */
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 import type { Checkout } from './checkout.ts'
 import { runText, type AppliedRecord, type AppliedRun } from './record.ts'
 import { changesByApply, valueText, type ValueChange, type Values } from './values.ts'

@@ -2,7 +2,7 @@
  * Finds in a look what a changed `broker.processes` means for the replicas. Restarts alone move none: new
  * brokers begin empty, and a leaving broker must be emptied first. `set-brokers` does both.
  */
-import { brokerIdsOf, nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { brokerIdsOf, nodeOfBroker } from '../../common/broker-ids.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import { replicaCounts } from '../cluster/brokers-of-node.ts'
 import { BROKER_UNIT, CONFIG_FILES } from '../commands/host-layout.ts'

@@ -29,7 +29,7 @@ import { lookForErasure } from '../steps/encryption.ts'
 import { stopWhereRunning } from '../steps/services.ts'
 import { KERNEL_FILES } from '../steps/kernel.ts'
 import type { Node } from '../hosts/node.ts'
-import { unitState } from '../steps/units.ts'
+import { unitState } from '../steps/unit-states.ts'
 import { withHosts } from './with-hosts.ts'
 
 export interface DestroyOptions extends HostsOptions {

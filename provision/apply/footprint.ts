@@ -20,6 +20,7 @@ import {
   LOG_FOLDER,
   QUORUM_FOLDER,
   QUORUM_UNIT,
+  ROTATION_TIMER,
   USER,
   USER_HOME,
 } from '../commands/host-layout.ts'
@@ -30,7 +31,7 @@ import { CHECK_SERVICE, CHECK_TIMER } from '../steps/host-check.ts'
 import { KERNEL_FILES } from '../steps/kernel.ts'
 import { AWS_LOGIN_FILES, AWS_LOGIN_FOLDER, AWS_LOGIN_TIMER } from '../steps/key-services.ts'
 import { NEEDRESTART_FILE } from '../steps/needrestart.ts'
-import { PROFILE_FILE, ROTATION_FILE, ROTATION_SERVICE, ROTATION_TIMER } from '../steps/settings.ts'
+import { PROFILE_FILE, ROTATION_FILE, ROTATION_SERVICE } from '../steps/settings.ts'
 import { COMPANIONS } from '../cluster-file/companions/list.ts'
 
 export const FOOTPRINT = {

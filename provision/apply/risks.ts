@@ -1,12 +1,12 @@
 /** Picks out the changes of a look that a person must not overlook, because they delete records or weaken security. */
-import { brokerIdsOf } from '../../broker/config/node-brokers.ts'
+import { brokerIdsOf } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import type { ReleaseChange } from '../applied/releases.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { BROKER_UNIT, CONFIG_FILES, USER } from '../commands/host-layout.ts'
 import { sudoersFile } from '../commands/users.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 import type { PlannedHost } from '../steps/services.ts'
 import { firstView, type ClusterLook } from './look.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'
@@ -22,8 +22,6 @@ import {
   type Weakening,
 } from '../plan/weakening.ts'
 import type { Progress } from '../operator/progress.ts'
-
-export type { Risk }
 
 /** What a verb brings to the hosts besides their files. */
 export interface Reach {

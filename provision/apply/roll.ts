@@ -3,7 +3,7 @@
  * checks that all partitions stay available, and that the brokers can use the master keys of their topics. After it, it waits until the brokers lead and follow their partitions
  * again. So if a node does not come back, the others still serve.
  */
-import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
 import { viewCluster, type ClusterView } from '../cluster/cluster-view.ts'

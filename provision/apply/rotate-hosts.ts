@@ -98,6 +98,3 @@ async function refuseLiveNodes(
       'or switch the machine off.',
   )
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type RotationRequest as RotationWish }

@@ -27,7 +27,7 @@ import type { RollOptions } from './roll.ts'
 import { otherAuthority, putLeaf, putTrust, withoutKey } from '../steps/certificates.ts'
 import { sha256Of } from '../steps/files.ts'
 import { awaitServices, hasMemberData, restart, type ReleasedHost } from '../steps/services.ts'
-import { UNITS, unitState } from '../steps/units.ts'
+import { UNITS, unitState } from '../steps/unit-states.ts'
 import type { Authority } from '../certificates/authority.ts'
 import {
   certificatesOf,

@@ -39,7 +39,7 @@ import {
 } from '../steps/services.ts'
 import { lookAtServiceSettings, textsOn } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
-import { startedSettings, unitState } from '../steps/units.ts'
+import { startedSettings, unitState } from '../steps/unit-states.ts'
 import { needsHosts, tellLeft, withHosts, type Away, type ChangingOptions } from './with-hosts.ts'
 import { settingsWithoutTrust } from './planned-hosts.ts'
 import { risksFrom, withOverrides, type Risk } from '../plan/weakening.ts'
@@ -223,7 +223,7 @@ interface SettingsLook {
  * Finds what these settings change on the hosts. Everything else there stays. Throws if other settings would change,
  * too.
  */
-export async function lookForSettings(
+async function lookForSettings(
   nodes: readonly Node[],
   target: HostsTarget & { readonly clusterFile: ClusterFile },
   changes: readonly SettingChange[],

@@ -20,7 +20,7 @@ import { preferredBy } from '../cluster/standing.ts'
 import { electPreferred } from '../cluster/broker-admin.ts'
 import { nodesOf, stopWhereRunning, type PlannedHost } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
-import { unitState } from '../steps/units.ts'
+import { unitState } from '../steps/unit-states.ts'
 import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
 
 const ELECTION_ATTEMPTS = 5

@@ -5,7 +5,8 @@
  */
 import path from 'node:path'
 
-import { brokerOfFolder, isBrokerOf, processesToRun } from '../../broker/config/node-brokers.ts'
+import { brokerOfFolder } from '../../broker/config/node-brokers.ts'
+import { isBrokerOf, processesToRun } from '../../common/broker-ids.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { automaticFor, processesProblem, type Limits } from '../cluster-file/processes.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'

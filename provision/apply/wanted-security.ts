@@ -19,7 +19,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { securityModeOf, strictest, TOKEN_SECRET, type SecuritySettings } from '../plan/security.ts'
 import { isThere } from '../steps/files.ts'
 import { hasLogs } from '../steps/services.ts'
-import { startedSettings, unitState } from '../steps/units.ts'
+import { startedSettings, unitState } from '../steps/unit-states.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 
 /** Undefined for a cluster without security. Throws ProvisionError if cluster.yaml has another mode than the hosts. */

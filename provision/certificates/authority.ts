@@ -21,14 +21,14 @@ import { decodeText } from '../../common/runtime/text-file.ts'
 import { assertShareable } from '../secrets/guard.ts'
 import { hasSecretsFile, secretsFileOf } from '../secrets/secrets-file.ts'
 import { issueLeaf, makeAuthority, type KeyAndCertificate } from './x509.ts'
-import { isVouchedFor, shortFingerprint } from './host-certificates.ts'
+import { isVouchedFor } from './host-certificates.ts'
 
 const DAY_MS = 24 * 3_600_000
 /** Certificates are valid from an hour ago, because the clocks of hosts may be behind. */
 const BACKDATED_MS = 3_600_000
 /** Clients that follow the rules of browsers refuse a leaf certificate that is valid for longer. */
 export const LEAF_DAYS = 825
-export const AUTHORITY_DAYS = 3_650
+const AUTHORITY_DAYS = 3_650
 
 export interface WantedLeaf {
   /** The common name is the cluster's name followed by this. A user's common name is only this. */
@@ -214,8 +214,6 @@ export function howToGet(file: string, ofUsers = false): string {
     : 'Copy that file here from the machine that made it.'
   return `${copy} If it is lost, make a new CA: npm run provision -- rotate-certs ${ofUsers ? '--new-users-ca' : '--new-ca'}`
 }
-
-export { isVouchedFor, shortFingerprint }
 
 function newAuthority({ cluster, ofUsers }: AuthorityPlace, nowMs: number): Promise<KeyAndCertificate> {
   const notBefore = new Date(nowMs - BACKDATED_MS)

@@ -5,8 +5,6 @@ import { CERTIFICATE_FILES, CLIENT_CERTIFICATE_FILES } from '../commands/host-la
 
 const DAY_MS = 24 * 3_600_000
 
-export { WARNED_DAYS }
-
 /** Returns a line for each certificate of the node that expires soon, with the command that renews it. */
 export function expiryWarnings(node: number, found: HostCertificates, nowMs: number): string[] {
   return certificatesOf(found).flatMap(({ path, certificate }) => {

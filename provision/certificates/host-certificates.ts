@@ -142,7 +142,7 @@ export function described(trust: string): string {
 }
 
 /** Returns the first 8 digits of the certificate's SHA-256, so that people can tell it from others: "9F86D081". */
-export function shortFingerprint(certificate: X509Certificate): string {
+function shortFingerprint(certificate: X509Certificate): string {
   return createHash('sha256').update(certificate.raw).digest('hex').slice(0, 8).toUpperCase()
 }
 

@@ -12,12 +12,12 @@ import { replaceFileSync } from '../../common/runtime/replace-file.ts'
 import { KEY_BYTES } from '../../broker/encryption/data-key.ts'
 import {
   fingerprintOf,
-  isKeyFile,
   keyFileIn,
   MASTER_KEYS_FOLDER,
   parseKeyFile,
   type KeyVersions,
 } from '../../broker/encryption/key-file.ts'
+import { isKeyFile } from '../../broker/config/keys/broker-encryption.ts'
 import { decodeWrappedKey, type WrappedKey } from '../../broker/encryption/wrapped-key.ts'
 import { meaningOf } from '../../broker/metadata/keys.ts'
 import type { Entry } from '../../broker/metadata/store.ts'
@@ -257,6 +257,3 @@ export async function changeMasterKey(
   await retired.save()
   return retired
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type KeyRequest as KeyWish }

@@ -82,7 +82,7 @@ export function asProperties(keys: WrittenKeys = {}): Properties {
 }
 
 /** Checks the rules that a schema cannot express. */
-export function checkConnect(file: Checked, report: Report): void {
+function checkConnect(file: Checked, report: Report): void {
   const connect = connectOf(file)
   if (connect === undefined) return
   const { settings } = connect

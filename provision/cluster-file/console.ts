@@ -1,5 +1,5 @@
 /** Describes the console, and checks its parts of cluster.yaml: `ui`, `alerts` and `monitoring`. The functions are pure. */
-import { BROKER_STEP } from '../../broker/config/node-brokers.ts'
+import { BROKER_STEP } from '../../common/broker-ids.ts'
 import { checkAlertSettings } from '../../console/alerts/check.ts'
 import type { Role } from '../../console/api/rights.ts'
 import { partsOf } from '../operator/host-and-port.ts'
@@ -130,7 +130,7 @@ export function isBeyondLoopback(ui: Pick<UiSettings, 'listen'> = {}): boolean {
 }
 
 /** Checks the rules that a schema cannot express. */
-export function checkConsole(file: Checked, report: Report): void {
+function checkConsole(file: Checked, report: Report): void {
   checkPage(file, report)
   checkAlerts(file, report)
   checkMonitoring(file, report)

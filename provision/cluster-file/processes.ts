@@ -2,7 +2,8 @@
  * Checks how many brokers the nodes of a cluster can run (`broker.processes`), as pure functions. Each extra broker needs an id,
  * ports and a share of the node's memory. broker/config/node-brokers.ts computes the ids and ports.
  */
-import { BROKER_STEP, automaticProcesses } from '../../broker/config/node-brokers.ts'
+import { BROKER_STEP } from '../../common/broker-ids.ts'
+import { automaticProcesses } from '../../broker/config/node-brokers.ts'
 import { hostAndPort, partsOf } from '../operator/host-and-port.ts'
 import type { Checked } from './cluster-file.ts'
 import { RESERVED_PORTS, advertisedBy, metricsPortOf } from './listeners.ts'

@@ -18,7 +18,7 @@ export interface QueueSettings extends TopicSettings {
 
 type QueuesFile = Pick<ClusterFile, 'queues' | 'topics' | 'users'>
 
-export const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
+const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
 export const TAKES_DEAD_LETTERS = 'errors.deadletterqueue.group.enable'
 export const TOPIC_KEY = 'encryption.key'
 const MAX_BYTES = 'max.message.bytes'

@@ -157,6 +157,3 @@ function nextSteps(machines: Machines, file: string): Written['next'] {
     provision,
   ]
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type WriteContext as Surroundings }

@@ -2,12 +2,14 @@
  * Sends requests to the cluster's brokers with the release's tool on a host, because this machine may not reach the
  * brokers.
  */
-import { directoryOfBroker, nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
+import { directoryOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker, portOfBroker } from '../../common/broker-ids.ts'
 import type { ClientList } from '../../common/client-list.ts'
 import { tool } from '../commands/on-host.ts'
 import { HOME, LOG_FOLDER, USER } from '../commands/host-layout.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
-import type { DiskUse, SettingsToAlter } from '../on-host/broker-admin.ts'
+import type { DiskUse } from '../on-host/broker-admin.ts'
+import type { SettingsToAlter } from '../on-host/admin-requests.ts'
 import type { FolderOrder, LogFolder } from '../on-host/log-folders.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Node } from '../hosts/node.ts'

@@ -1,5 +1,5 @@
 /** Finds in the metadata which brokers belong to a node (`broker.processes`), as pure functions. */
-import { brokerIdsOf, isBrokerOf } from '../../broker/config/node-brokers.ts'
+import { brokerIdsOf, isBrokerOf } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 
 export interface NodeWithBrokers {

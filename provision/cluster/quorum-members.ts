@@ -5,8 +5,6 @@ import { BROKER_UNIT, CONFIG_FILES, HOME, USER } from '../commands/host-layout.t
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Node } from '../hosts/node.ts'
 
-export type { QuorumMember }
-
 export function listMembers(asked: Node): Promise<readonly QuorumMember[]> {
   return accepted(asked, 'list its members', 'list')
 }

@@ -3,8 +3,9 @@
  * in their registrations, up to a minute late. The files of keys are also compared with the data keys in the quorum: that is
  * never late, and works with brokers of earlier releases.
  */
-import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
-import { isKeyFile, parseKeyFile } from '../../broker/encryption/key-file.ts'
+import { nodeOfBroker } from '../../common/broker-ids.ts'
+import { isKeyFile } from '../../broker/config/keys/broker-encryption.ts'
+import { parseKeyFile } from '../../broker/encryption/key-file.ts'
 import { decodeWrappedKey, type WrappedKey } from '../../broker/encryption/wrapped-key.ts'
 import type { MetadataImage, MissingKey, TopicImage } from '../../broker/metadata/image.ts'
 import { meaningOf } from '../../broker/metadata/keys.ts'
@@ -15,7 +16,7 @@ import { readFile } from '../commands/files.ts'
 import { BROKER_UNIT, CONFIG_FILES } from '../commands/host-layout.ts'
 import { KEYS_FOLDER, parseMasterKeys, readMasterKeys } from '../commands/topic-keys.ts'
 import type { Node } from '../hosts/node.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 
 /** The fingerprints of the versions in each file, by the name of the key. A file that cannot be read has none. */
 export type KeyFiles = ReadonlyMap<string, readonly string[]>
@@ -167,6 +168,3 @@ export function keysRefusal(what: string, lacks: readonly KeyLack[]): string {
     ...new Set(lacks.slice(0, REFUSALS_LISTED).map((lack) => `To fix it: ${fixOf(lack)}`)),
   ].join('\n')
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { fixOf as cureOf }

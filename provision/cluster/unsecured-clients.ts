@@ -7,7 +7,7 @@ import {
 import { LOG_FOLDER, USER } from '../commands/host-layout.ts'
 import { asUser, script } from '../commands/shell.ts'
 import type { Node } from '../hosts/node.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { formatTable } from '../operator/table.ts'
 import { COMPANIONS } from '../cluster-file/companions/list.ts'

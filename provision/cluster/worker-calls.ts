@@ -10,7 +10,7 @@ import { releaseProgram } from '../commands/on-host.ts'
 import type { Node } from '../hosts/node.ts'
 import type { WorkerAnswer, WorkerCall } from '../on-host/ask-worker.ts'
 import { isInterruption } from '../operator/outcome.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 
 export interface PresentConnector {

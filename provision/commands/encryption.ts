@@ -15,7 +15,6 @@ import { asRoot, script, type Command } from './shell.ts'
 /** The name of the first disk's open volume. It has no hyphen, which systemd would escape in the names of units. */
 export const MAPPING = 'brokerkit_logs'
 export const MAPPED_DEVICE = `/dev/mapper/${MAPPING}`
-export const UNLOCK_UNIT = `systemd-cryptsetup@${MAPPING}.service`
 export const CRYPTTAB = '/etc/crypttab'
 /** Opens all volumes of the host. */
 export const KEY_FILE = `/etc/cryptsetup-keys.d/${MAPPING}.key`

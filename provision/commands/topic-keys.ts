@@ -1,7 +1,8 @@
 /** Reads and keeps the keys of topics on a host: the files of master keys, and the wrapped data keys beside the logs. */
 import path from 'node:path'
 
-import { isKeyFile, MASTER_KEYS_FOLDER } from '../../broker/encryption/key-file.ts'
+import { isKeyFile } from '../../broker/config/keys/broker-encryption.ts'
+import { MASTER_KEYS_FOLDER } from '../../broker/encryption/key-file.ts'
 import { DATA_KEYS_FILE } from '../../broker/storage/log/sealing.ts'
 import { CONFIG_FOLDER } from './host-layout.ts'
 import { asRoot, script, type Command } from './shell.ts'

@@ -12,7 +12,7 @@ import type { Clock } from '../../common/runtime/clock.ts'
 import { appendAudit } from '../commands/audit.ts'
 import { endingBetweenSteps, withWhatIsDone } from '../operator/interruption.ts'
 import { InterruptedError } from '../operator/outcome.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 import type { Node } from './node.ts'
 
 const MOST_NAME_CHARS = 200

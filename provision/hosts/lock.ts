@@ -1,6 +1,6 @@
 /** Takes the lock of a host, so that only one provisioning run changes it at a time. */
 import { HEARTBEAT, LOCKED, LOCK_EXPIRES_AFTER_SECONDS, LOCK_TAKEN, holdLock } from '../commands/lock.ts'
-import { CommandFailed, HostError } from '../ssh/host.ts'
+import { CommandFailed, HostError } from '../ssh/host-errors.ts'
 import type { Node } from './node.ts'
 
 export interface HostLock {

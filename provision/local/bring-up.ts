@@ -2,7 +2,7 @@
 import { createConnection } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { portOfBroker } from '../../broker/config/node-brokers.ts'
+import { portOfBroker } from '../../common/broker-ids.ts'
 import { type Progress, silentProgress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { lastWords, runningBroker, startBroker, stopBroker } from './broker-process.ts'

@@ -11,7 +11,8 @@ import { availableParallelism } from 'node:os'
 import process from 'node:process'
 
 import { replaceFile } from '../../common/runtime/replace-file.ts'
-import { automaticProcesses, brokerIdsOf } from '../../broker/config/node-brokers.ts'
+import { automaticProcesses } from '../../broker/config/node-brokers.ts'
+import { brokerIdsOf } from '../../common/broker-ids.ts'
 import {
   formatProperties,
   parseProperties,
@@ -37,7 +38,7 @@ import { BUCKET_SETTINGS, bucketProperties } from '../cluster-file/bucket.ts'
 const LISTENER_KEYS = ['listeners', 'advertised.listeners', 'listener.security.protocol.map']
 
 /** Returns the settings that the operator must not change, because the cluster depends on them. */
-export function ownSettings(cluster: LocalCluster, broker: LocalBroker): Map<string, string> {
+function ownSettings(cluster: LocalCluster, broker: LocalBroker): Map<string, string> {
   return new Map([
     ['node.id', String(broker.id)],
     ...listenerSettings(cluster, broker),

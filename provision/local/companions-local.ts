@@ -182,6 +182,3 @@ async function healthOf(
   const port = companion.healthPort?.(desired)
   return port === undefined ? '' : readMetrics(`http://127.0.0.1:${port}/health`).catch(() => undefined)
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { desiredHere as wishedHere }

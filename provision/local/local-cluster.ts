@@ -21,7 +21,7 @@ import path from 'node:path'
 
 import { replaceFile, isLeftOf } from '../../common/runtime/replace-file.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
-import { portOfBroker } from '../../broker/config/node-brokers.ts'
+import { portOfBroker } from '../../common/broker-ids.ts'
 import { readClientTls, type Route } from '../on-host/broker-route.ts'
 import type { Oauth } from '../cluster-file/oauth.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'

@@ -14,8 +14,6 @@ import { FOR_OTHERS, type LocalBroker, type LocalCluster, type LocalListener } f
 import { describePortOwner, listenError } from './port-owner.ts'
 import { lackOfRoom, spaceAt } from './room-for-records.ts'
 
-export { listenError }
-
 /** What three brokers write before any client does: internal topics, metadata and their output. */
 const START_BYTES = 32 * 1024 ** 2
 const MIN_OPEN_FILES = 4096

@@ -33,8 +33,6 @@ import type { BucketSettings } from '../cluster-file/bucket.ts'
 import { ensureCompanions, planCompanions } from './companions-local.ts'
 import { registryPortHere } from './registry-local.ts'
 
-export { DEFAULT_FOLDER, DEFAULT_PORT } from './local-cluster.ts'
-
 export interface ProvisionLocalOptions {
   readonly folder: string
   /**

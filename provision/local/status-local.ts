@@ -4,7 +4,7 @@ import { existsSync, globSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker, portOfBroker } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { bucketText, type BucketStatus } from '../../diagnosis/bucket-problems.ts'
 import { reportedQueues } from '../../diagnosis/console-problems.ts'

@@ -25,7 +25,7 @@ import {
 } from '../steps/services.ts'
 import { lookAtServiceSettings, textsOn } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
-import { unitStates } from '../steps/units.ts'
+import { unitStates } from '../steps/unit-states.ts'
 
 type CertifiedHost = PlannedHost & { readonly authority: Authority }
 

@@ -3,17 +3,14 @@
  * A replica that moves within its node is there twice, until the former broker has deleted its copy. The reserve does not count
  * as room: a broker that has less free space refuses clients' records.
  */
-import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { gib } from '../../diagnosis/words.ts'
 import type { DiskUse } from '../on-host/broker-admin.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { reserveBytes } from '../plan/reserve-bytes.ts'
 import type { PlannedHost } from '../steps/services.ts'
-import { newBrokers, type Move } from './assignment.ts'
-
-// Earlier releases export it from this file.
-export { gib }
+import { newBrokers, type Move } from '../../common/replica-moves.ts'
 
 interface Disk {
   readonly freeBytes: number

@@ -1,13 +1,13 @@
 /** Limits the rate at which moving replicas are copied, and removes the limit. */
 import { RATES } from '../../common/throttles.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import type { SettingsToAlter } from '../on-host/broker-admin.ts'
+import type { SettingsToAlter } from '../on-host/admin-requests.ts'
 import { viewCluster } from '../cluster/cluster-view.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { alterSettings } from '../cluster/broker-admin.ts'
 import { nodesOf, type PlannedHost } from '../steps/services.ts'
-import type { Move } from './assignment.ts'
+import type { Move } from '../../common/replica-moves.ts'
 import { throttleChanges, ownRateRemovals } from './throttle.ts'
 
 const MIB = 2 ** 20

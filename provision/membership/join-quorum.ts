@@ -12,15 +12,10 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import type { RollOptions } from '../apply/roll.ts'
 import { awaitQuorum, hasMemberData, lastWords, restart, stopWhereRunning } from '../steps/services.ts'
 import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
-import { unitState } from '../steps/units.ts'
+import { unitState } from '../steps/unit-states.ts'
 import { joinSettings, peerUrlOf } from './join-settings.ts'
-import {
-  addLearner,
-  listMembers,
-  promote,
-  removeMember,
-  type QuorumMember,
-} from '../cluster/quorum-members.ts'
+import { addLearner, listMembers, promote, removeMember } from '../cluster/quorum-members.ts'
+import type { QuorumMember } from '../on-host/quorum-members.ts'
 
 /** How long a learner may take to copy the metadata, which is a few MiB. */
 const LEARNER_TIMEOUT_MS = 10 * 60_000

@@ -2,7 +2,7 @@
  * The settings with which a new quorum member joins existing members. etcd reads them only while the member has no data
  * (https://etcd.io/docs/v3.6/op-guide/runtime-configuration/). Afterwards the member gets its planned settings again.
  */
-import type { QuorumMember } from '../cluster/quorum-members.ts'
+import type { QuorumMember } from '../on-host/quorum-members.ts'
 
 /** Returns the URL at which other members reach this one, from its planned settings. */
 export function peerUrlOf(quorumConfig: string): string {

@@ -12,8 +12,9 @@ import { diskUse, electPreferred, reassign } from '../cluster/broker-admin.ts'
 import { awaitServices, type PlannedHost } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import type { ChangingOptions } from '../apply/with-hosts.ts'
-import { newBrokers, type Move } from './assignment.ts'
-import { DiskRoom, gib } from './disk-room.ts'
+import { newBrokers, type Move } from '../../common/replica-moves.ts'
+import { DiskRoom } from './disk-room.ts'
+import { gib } from '../../diagnosis/words.ts'
 import { holdCopying, imageOf, letCopy, warnOfOwnRates } from './hold-copying.ts'
 
 export interface MovingOptions extends ChangingOptions {

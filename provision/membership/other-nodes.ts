@@ -18,10 +18,10 @@ import {
   type ReleasedHost,
 } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
-import { unitState } from '../steps/units.ts'
+import { unitState } from '../steps/unit-states.ts'
 import { peerUrlOf } from './join-settings.ts'
 import { moveReplicas } from './move-replicas.ts'
-import type { QuorumMember } from '../cluster/quorum-members.ts'
+import type { QuorumMember } from '../on-host/quorum-members.ts'
 import { markRisks } from '../apply/risks.ts'
 
 const WELL_TIMEOUT_MS = 30_000

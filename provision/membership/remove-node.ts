@@ -9,7 +9,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { targetOf } from '../../broker/metadata/reassignment.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
@@ -35,7 +35,7 @@ import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import { whileRecorded } from '../apply/recorded-run.ts'
 import { withHosts } from '../apply/with-hosts.ts'
-import { movesOff } from './assignment.ts'
+import { movesOff } from '../../common/replica-moves.ts'
 import { moveReplicas, type Moved, type MovingOptions } from './move-replicas.ts'
 import {
   awaitBroker,
@@ -46,7 +46,8 @@ import {
   tellNodes,
   withoutOtherEmptyNodes,
 } from './other-nodes.ts'
-import { listMembers, removeMember, type QuorumMember } from '../cluster/quorum-members.ts'
+import { listMembers, removeMember } from '../cluster/quorum-members.ts'
+import type { QuorumMember } from '../on-host/quorum-members.ts'
 
 export interface RemovedNode extends Done {
   readonly node: number

@@ -5,7 +5,7 @@
  *
  * If a run is interrupted, the next one completes it. The members of the quorum show how far the earlier run came.
  */
-import { nodeOfBroker, processesToRun } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker, processesToRun } from '../../common/broker-ids.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { audited } from '../hosts/audit.ts'
@@ -27,11 +27,11 @@ import { electPreferred } from '../cluster/broker-admin.ts'
 import { awaitServices, hasAllLogs, hasMemberData, nodesOf, restart } from '../steps/services.ts'
 import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
 import { refuseUntrusted } from '../steps/certificates.ts'
-import { unitState } from '../steps/units.ts'
+import { unitState } from '../steps/unit-states.ts'
 import { refreshCompanions } from '../apply/companions.ts'
 import { below, whileRecorded } from '../apply/recorded-run.ts'
 import { withHosts, type Away, type ChangingOptions } from '../apply/with-hosts.ts'
-import type { Move } from './assignment.ts'
+import type { Move } from '../../common/replica-moves.ts'
 import { joinQuorum, learnerAt, prepareNode } from './join-quorum.ts'
 import { peerUrlOf } from './join-settings.ts'
 import { refuseSecondMachine, withoutOtherEmptyNodes } from './other-nodes.ts'

@@ -6,10 +6,10 @@
  */
 import { type Held, joinLists, LISTS, listsOf, RATES, unthrottled } from '../../common/throttles.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import type { SettingsToAlter } from '../on-host/broker-admin.ts'
-import { newBrokers, type Move } from './assignment.ts'
+import type { SettingsToAlter } from '../on-host/admin-requests.ts'
+import { newBrokers, type Move } from '../../common/replica-moves.ts'
 
 const DISK_RATE = 'replica.alter.log.dirs.io.max.bytes.per.second'
 const ALL_RATES = [...RATES, DISK_RATE] as const
@@ -88,12 +88,6 @@ function noteOf({
   }
 }
 
-/** Returns the rate for moves between disks that somebody else has set for all brokers. Earlier releases exported this function. */
-export function formerDiskRate(image: Pick<Throttled, 'brokerConfigs'>): Record<string, string> {
-  const rate = isRebalanceThrottle(image) ? undefined : image.brokerConfigs.get('')?.get(DISK_RATE)
-  return rate === undefined ? {} : { [DISK_RATE]: rate }
-}
-
 /** Whether `rebalance` has begun this reassignment. */
 export function isRebalanceMove(image: Throttled, move: Move): boolean {
   const listed = image.topics.get(move.topic)?.configs.get(LISTS[1])?.split(',') ?? []
@@ -106,7 +100,7 @@ export function isRebalanceMove(image: Throttled, move: Move): boolean {
 }
 
 /** Returns the rates that single brokers have, by broker. They win over the rates for all brokers. */
-export function ownRates({ brokerConfigs }: Pick<Throttled, 'brokerConfigs'>): [number, string[]][] {
+function ownRates({ brokerConfigs }: Pick<Throttled, 'brokerConfigs'>): [number, string[]][] {
   return [...brokerConfigs].flatMap(([broker, settings]): [number, string[]][] => {
     const keys = ALL_RATES.filter((key) => settings.has(key))
     return broker === '' || keys.length === 0 ? [] : [[Number(broker), keys]]

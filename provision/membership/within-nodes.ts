@@ -8,8 +8,8 @@
  * All replicas of a partition move in one reassignment. That is safe, because the old replicas stay until all new ones are in
  * sync.
  */
-import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
-import { placesOf, type Move, type Place, type Topics } from './assignment.ts'
+import { nodeOfBroker } from '../../common/broker-ids.ts'
+import { placesOf, type Move, type Place, type Topics } from '../../common/replica-moves.ts'
 
 export interface NodeBrokers {
   readonly id: number

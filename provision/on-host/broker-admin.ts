@@ -25,7 +25,7 @@ import { text } from 'node:stream/consumers'
 
 import { Command } from 'commander'
 
-import { portOfBroker } from '../../broker/config/node-brokers.ts'
+import { portOfBroker } from '../../common/broker-ids.ts'
 import { DescribeLogDirs } from '../../common/protocol/apis/describe-log-dirs.ts'
 import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import { addressText, parseAddress } from '../../client/address.ts'
@@ -36,8 +36,6 @@ import { requestOfAny } from './broker-request.ts'
 import { routeTo, type Route } from './broker-route.ts'
 import { logFolders, moveToFolders, type FolderOrder } from './log-folders.ts'
 import { carryOutRequest, type AdminRequest } from './users.ts'
-
-export type { Settings, SettingsToAlter } from './admin-requests.ts'
 
 /** The use of the disks of one broker, or of all brokers of a node. */
 export interface DiskUse {

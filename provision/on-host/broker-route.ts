@@ -6,13 +6,11 @@ import { readFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import process from 'node:process'
 
-import { isBrokerOf } from '../../broker/config/node-brokers.ts'
+import { isBrokerOf } from '../../common/broker-ids.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { parseAddress } from '../../client/address.ts'
 import { PROPERTIES_VARIABLE } from '../commands/host-layout.ts'
-
-export { PROPERTIES_VARIABLE }
 
 /** PEM texts: the trusted authorities, and the tool's own certificate and private key. */
 export interface ClientTls {

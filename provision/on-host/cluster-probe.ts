@@ -21,8 +21,6 @@ import { DeadlineError, withDeadline } from './deadline.ts'
 import { brokersByNode, oneLeaderEach } from '../../client/broker-nodes.ts'
 import type { Route } from './broker-route.ts'
 
-export { PROBE_TOPIC_PREFIX }
-
 const POLL_MS = 50
 const DELETE_TIMEOUT_MS = 2000
 const CONNECT_TIMEOUT_MS = 5000

@@ -10,12 +10,8 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import path from 'node:path'
 
-import {
-  brokerIdsOf,
-  brokerOfFolder,
-  directoryOfBroker,
-  isBrokerOf,
-} from '../../broker/config/node-brokers.ts'
+import { brokerIdsOf, isBrokerOf } from '../../common/broker-ids.ts'
+import { brokerOfFolder, directoryOfBroker } from '../../broker/config/node-brokers.ts'
 import { processesOf } from '../../broker/config/node-config.ts'
 import { KEPT_METADATA } from '../../broker/metadata/kept-metadata.ts'
 import { decodeSnapshot } from '../../broker/metadata/snapshot.ts'

@@ -3,7 +3,8 @@ import { readFileSync } from 'node:fs'
 
 import { ClientProperties } from '../../client/properties.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
-import { registryOptionsOf, SchemaRegistry } from '../../schemas/serdes/registry-client.ts'
+import { registryOptionsOf } from '../../schemas/serdes/registry-properties.ts'
+import { SchemaRegistry } from '../../schemas/serdes/registry-client.ts'
 
 export interface RegistryCall {
   readonly method: string

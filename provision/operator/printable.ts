@@ -8,5 +8,3 @@ export function printable(text: string): string {
     found.length > 1 ? found : '?',
   )
 }
-
-export { inLine } from '../../diagnosis/words.ts'

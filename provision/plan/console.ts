@@ -1,5 +1,5 @@
 /** Computes the settings of a node's console, from cluster.yaml and from the settings of the node's broker. The functions are pure. */
-import { BROKER_STEP } from '../../broker/config/node-brokers.ts'
+import { BROKER_STEP } from '../../common/broker-ids.ts'
 import { metricsSocketUrl } from '../../common/http/read-metrics.ts'
 import type { AlertSettings } from '../../console/alerts/settings.ts'
 import { ROLES } from '../../console/api/rights.ts'
@@ -233,6 +233,3 @@ export function weakenedBy(before: DesiredConsole | undefined, after: DesiredCon
       'other machines can read the metrics without authentication, with the names of topics and groups',
   ].filter((text) => text !== false)
 }
-
-/** @deprecated The names up to 0.5.0. */
-export { type DesiredConsole as ConsoleWishes, desiredConsole as wishesOf }

@@ -36,9 +36,6 @@ export const ANONYMOUS_ACLS: readonly Acl[] = (['Cluster', 'Topic', 'Group', 'Tr
   }),
 )
 
-const SECURITY_KEY =
-  /^(listener|advertised|inter\.broker|security|ssl|sasl|authorizer|super\.users|allow\.everyone|delegation)/
-
 type Properties = ReadonlyMap<string, string>
 type Setting = readonly [key: string, value: string]
 
@@ -117,12 +114,6 @@ export function withMode(properties: Properties, mode: SecuritySettings['mode'])
   return changed
     .set(OPTIONAL_LISTENERS, forClients.join(','))
     .set(FORMER_NAMES, `${CLIENTS}:PLAINTEXT,${BROKERS}:PLAINTEXT`)
-}
-
-/** Returns `earlier` with the listeners and the security of `present`. */
-export function withSecurityOf(present: Properties, earlier: Properties): Map<string, string> {
-  const kept = [...earlier].filter(([key]) => !SECURITY_KEY.test(key) || present.has(key))
-  return new Map([...kept, ...[...present].filter(([key]) => SECURITY_KEY.test(key))])
 }
 
 /** The security protocol of each listener, by its name. */

@@ -2,12 +2,13 @@
  * The one check of every change of settings: which values get less safe. It compares the values in effect, because a key can
  * also change through another key, a default, or a value in the quorum. The functions are pure.
  */
-import { loadConfig, TopicConfig, type Config } from '../../broker/config/config.ts'
+import { loadConfig, type Config } from '../../broker/config/config.ts'
+import { TopicConfig } from '../../broker/config/topic-config.ts'
 import { isDynamicKey } from '../../broker/config/dynamic-settings.ts'
 import { formatValue, problemOf, type ConfigValue } from '../../broker/config/key-row.ts'
 import { rowOfSetting, splitKey } from '../../broker/config/listener-keys.ts'
 import { isTopicKey, TOPIC_KEYS, type TopicKey } from '../../broker/config/topic-keys.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 
 export interface Risk {
   readonly kind: 'deletes-records' | 'may-lose-records' | 'weakens-security' | 'older-release'

@@ -33,7 +33,7 @@ const JSON_CONVERTER = 'org.apache.kafka.connect.json.JsonConverter'
 const REFERENCE_START = `\${file:${asCredential(CONNECT_FILES.references)}:`
 
 /** Where systemd shows a file of root to the worker. */
-export function asCredential(file: string): string {
+function asCredential(file: string): string {
   return `/run/credentials/${CONNECT_UNIT}/${path.posix.basename(file)}`
 }
 
@@ -103,6 +103,3 @@ export function keysForWorkers(name: string, keys: Properties): Properties {
 export function asWritten(value: string): string {
   return value.replaceAll(REFERENCE_START, '${secret:')
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type DesiredWorkers as WorkerWishes }

@@ -14,7 +14,7 @@ import { parseQuorumSettings, quorumAddresses } from '../plan/plan.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { awaitServices, restart } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
-import { startedText, unitState } from '../steps/units.ts'
+import { startedText, unitState } from '../steps/unit-states.ts'
 
 const FILE = CONFIG_FILES[QUORUM_UNIT]
 const TOKEN = 'initial-cluster-token'

@@ -1,4 +1,5 @@
 /** Reads a snapshot by topic, and has safe settings for topics that are not in it. */
+import { decodeConfigs, encodeConfigs } from '../../broker/metadata/json-values.ts'
 import * as keys from '../../broker/metadata/keys.ts'
 import type { KeyValue, MetadataSnapshot } from '../../broker/metadata/snapshot.ts'
 import { CANARY_TOPIC } from '../../common/canary.ts'
@@ -76,7 +77,7 @@ export function knownFrom(snapshot: Pick<MetadataSnapshot, 'entries'> | undefine
 export type NamedSettings = readonly [topic: string, settings: ReadonlyMap<string, string>]
 
 export function settingsKnownIn({ topicConfigs }: Known): NamedSettings[] {
-  return Array.from(topicConfigs, ([name, text]) => [name, readable(text, keys.decodeConfigs) ?? new Map()])
+  return Array.from(topicConfigs, ([name, text]) => [name, readable(text, decodeConfigs) ?? new Map()])
 }
 
 /** Keeps the ids of each topic with schemas that does not come back, so that no registry gives them again. Keyed by topic. */
@@ -89,7 +90,7 @@ export function reservedIdEntries(
       .map(([name, settings]) => [name, lastingSettings(settings, RESTORED_ID_MARGIN)] as const)
       .filter(([name, left]) => left.size > 0 && !present.some((topic) => topic.name === name))
       .toSorted(([, a], [, b]) => Number(a.get(RESERVED_KEY)) - Number(b.get(RESERVED_KEY)))
-      .map(([name, left]) => [name, [keys.topicConfigKey(name), keys.encodeConfigs(left)]]),
+      .map(([name, left]) => [name, [keys.topicConfigKey(name), encodeConfigs(left)]]),
   )
 }
 

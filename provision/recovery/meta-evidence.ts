@@ -1,5 +1,5 @@
 /** Reads from the hosts what `judge` needs for its decision. Changes nothing. */
-import { isBrokerOf } from '../../broker/config/node-brokers.ts'
+import { isBrokerOf } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'

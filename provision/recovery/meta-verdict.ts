@@ -7,7 +7,7 @@
  * knows none of them, the directory does not belong to its cluster. The meta.properties of the other nodes show whether this
  * node has strayed or the quorum was replaced.
  */
-import { isBrokerOf } from '../../broker/config/node-brokers.ts'
+import { isBrokerOf } from '../../common/broker-ids.ts'
 import { kafkaDirectoryText, MOVE_IN_ADVICE } from '../../broker/storage/directories/kafka-directories.ts'
 
 export interface DirectoryEvidence {

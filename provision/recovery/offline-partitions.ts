@@ -1,5 +1,5 @@
 /** Reports the partitions that have no leader after `recover-meta` has set the records of a node aside. */
-import { isBrokerOf } from '../../broker/config/node-brokers.ts'
+import { isBrokerOf } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { isCanaryFolder } from '../../common/canary.ts'
 import { systemClock } from '../../common/runtime/clock.ts'

@@ -2,7 +2,7 @@
  * Chooses the brokers that have a rebuilt partition's replicas. It first chooses the nodes, and then one broker on each of them.
  * A replica may have moved between the brokers of a node since the snapshot, and a node has two logs while it moves.
  */
-import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker } from '../../common/broker-ids.ts'
 import type { NodeEvidence, Replica } from '../on-host/evidence.ts'
 import { bestLogs, type BestLogs } from './best-logs.ts'
 

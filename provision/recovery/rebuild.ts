@@ -6,7 +6,8 @@
  * Each partition starts without a leader, in an epoch above all earlier ones. Its in-sync replicas are those that have all
  * acknowledged records. The controller elects one of them as soon as it is back.
  */
-import { isBrokerOf, nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { isBrokerOf, nodeOfBroker } from '../../common/broker-ids.ts'
+import { encodeConfigs } from '../../broker/metadata/json-values.ts'
 import * as keys from '../../broker/metadata/keys.ts'
 import { EPOCH_MARGIN, PRODUCER_ID_MARGIN } from '../../broker/metadata/margins.ts'
 import { largerOwnId, SOURCE_KEY } from '../../common/mirror.ts'
@@ -24,8 +25,6 @@ import {
 } from './known-topics.ts'
 import { Placement } from './placement.ts'
 import { kafkaDirectoryText, MOVE_IN_ADVICE } from '../../broker/storage/directories/kafka-directories.ts'
-
-export { EPOCH_MARGIN }
 
 export interface RebuiltPartition {
   readonly index: number
@@ -306,7 +305,7 @@ function topicEntries(
     [...((isKnown ? value.reassignments : undefined) ?? [])].filter(([index]) => unchanged(index)),
   )
   const assignment = partitions.map(({ replicas }) => replicas)
-  const configs = isKnown ? known.topicConfigs.get(name) : keys.encodeConfigs(safeSettings(name))
+  const configs = isKnown ? known.topicConfigs.get(name) : encodeConfigs(safeSettings(name))
   return [
     [keys.topicKey(name), keys.encodeTopic({ id, assignment, reassignments })],
     ...(configs === undefined ? [] : [[keys.topicConfigKey(name), configs] as const]),

@@ -3,7 +3,7 @@
  * cluster than the quorum. It first compares the two, and repairs a wrong file or sets foreign records aside. It never deletes anything, and checks the
  * result. The runbook is docs/runbooks/meta-properties.md.
  */
-import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker } from '../../common/broker-ids.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { audited } from '../hosts/audit.ts'
 import { brokerProblems, viewCluster } from '../cluster/cluster-view.ts'
@@ -26,7 +26,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { restart } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import { isRunning, stopUnit } from '../commands/units.ts'
-import { unitState } from '../steps/units.ts'
+import { unitState } from '../steps/unit-states.ts'
 import { withHosts } from '../apply/with-hosts.ts'
 import { evidenceOf, readLogDirectories } from './meta-evidence.ts'
 import { decideOn, refusal, type Evidence, type Verdict } from './meta-verdict.ts'

@@ -34,7 +34,7 @@ import {
 } from '../steps/certificates.ts'
 import { putUsersTrust, readOwnCertificate } from '../steps/client-certificates.ts'
 import { restart } from '../steps/services.ts'
-import { UNITS, unitState } from '../steps/units.ts'
+import { UNITS, unitState } from '../steps/unit-states.ts'
 
 type RepairOptions = Pick<RotationOptions, 'clock' | 'assertLocked' | 'tell'>
 

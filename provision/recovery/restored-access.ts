@@ -3,11 +3,12 @@
  * old snapshot brings back what was revoked after it, so the operator must see that first. It never changes the security
  * mode. The functions are pure.
  */
+import { decodeConfigs, encodeConfigs } from '../../broker/metadata/json-values.ts'
 import * as keys from '../../broker/metadata/keys.ts'
 import * as securityKeys from '../../broker/metadata/security-keys.ts'
 import type { KeyValue } from '../../broker/metadata/snapshot.ts'
 import type { Acl } from '../../common/protocol/acl-codes.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 import { ANONYMOUS_ACLS, isAnonymousAcl, OPTIONAL_LISTENERS } from '../plan/security.ts'
 import { scopeText } from '../users/rights.ts'
 import { readable } from './known-topics.ts'
@@ -81,17 +82,17 @@ function fitListeners(tree: Tree, mode: SecurityMode): string[] {
   const leftOut: string[] = []
   for (const [key, value] of tree) {
     if (keys.meaningOf(key)?.kind !== 'brokerConfig') continue
-    const settings = new Map(readable(value, keys.decodeConfigs))
+    const settings = new Map(readable(value, decodeConfigs))
     const listeners = settings.get(OPTIONAL_LISTENERS)
-    if (settings.delete(OPTIONAL_LISTENERS)) tree.set(key, keys.encodeConfigs(settings))
+    if (settings.delete(OPTIONAL_LISTENERS)) tree.set(key, encodeConfigs(settings))
     if (listeners && mode === 'required')
       leftOut.push(inLine(`the setting ${OPTIONAL_LISTENERS}=${listeners}`))
   }
   if (mode === 'required') {
     // `secure --require` may have ended before it changed the file of every host.
     const key = keys.brokerConfigKey('')
-    const settings = new Map(readable(tree.get(key) ?? '', keys.decodeConfigs))
-    tree.set(key, keys.encodeConfigs(settings.set(OPTIONAL_LISTENERS, '')))
+    const settings = new Map(readable(tree.get(key) ?? '', decodeConfigs))
+    tree.set(key, encodeConfigs(settings.set(OPTIONAL_LISTENERS, '')))
   }
   return leftOut
 }

@@ -4,6 +4,7 @@
  */
 import { masterIn, withMaster } from '../../broker/encryption/kept-setting.ts'
 import { encodeWrappedKey, laterMaster, type WrappedKey } from '../../broker/encryption/wrapped-key.ts'
+import { decodeConfigs, encodeConfigs } from '../../broker/metadata/json-values.ts'
 import * as keys from '../../broker/metadata/keys.ts'
 import type { KeyValue } from '../../broker/metadata/snapshot.ts'
 import { latestOf, wrappedKeyIn } from '../cluster/topic-keys.ts'
@@ -61,7 +62,7 @@ export function restoredKeys(
     if (inUse === undefined)
       changes.push(`${name} is not encrypted now, and gets encryption.key=${restored} again`)
     else if (settings !== undefined) {
-      tree.set(keys.topicConfigKey(name), keys.encodeConfigs(withMaster(settings, inUse)))
+      tree.set(keys.topicConfigKey(name), encodeConfigs(withMaster(settings, inUse)))
       changes.push(`${name} keeps encryption.key=${inUse}, instead of ${restored ?? 'no encryption'}`)
     }
   }
@@ -75,5 +76,5 @@ function keysOf({ dataKeys }: Known, topicId: string): WrappedKey[] {
 /** Undefined if the settings cannot be read. Brokers then go on with the master key of the newest data key. */
 function settingsOf({ topicConfigs }: Known, topic: string): ReadonlyMap<string, string> | undefined {
   const text = topicConfigs.get(topic)
-  return text === undefined ? new Map() : readable(text, keys.decodeConfigs)
+  return text === undefined ? new Map() : readable(text, decodeConfigs)
 }

@@ -2,7 +2,8 @@
  * Keeps a rebuilt quorum from making a setting less safe than it is now. With the retention of an old snapshot, brokers would
  * delete records at once. The functions are pure.
  */
-import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker } from '../../common/broker-ids.ts'
+import { decodeConfigs, encodeConfigs } from '../../broker/metadata/json-values.ts'
 import * as keys from '../../broker/metadata/keys.ts'
 import type { KeyValue } from '../../broker/metadata/snapshot.ts'
 import { GUARD_KEY } from '../../common/schemas-topic.ts'
@@ -59,7 +60,7 @@ export function restoredSettings(rebuilt: readonly KeyValue[], settings: Present
   const byFiles = new Map(first.entries)
   for (const [scope, own] of overridesIn(first.entries)) {
     const others = [...own].filter(([key]) => !settings.files.some((file) => file.has(key)))
-    byFiles.set(keys.brokerConfigKey(scope), keys.encodeConfigs(new Map(others)))
+    byFiles.set(keys.brokerConfigKey(scope), encodeConfigs(new Map(others)))
   }
   const { entries, keptSettings, risks } = asSafeAs(first.entries, { ...settings, present: [...byFiles] })
   return {
@@ -73,7 +74,7 @@ export function restoredSettings(rebuilt: readonly KeyValue[], settings: Present
 function withGuards(rebuilt: readonly KeyValue[], present: readonly KeyValue[]): KeyValue[] {
   const tree = new Map(rebuilt.slice(0, -1))
   for (const [name, own] of topicsIn(knownFrom({ entries: present }), knownFrom({ entries: rebuilt })))
-    if (own.get(GUARD_KEY) === 'true') tree.set(keys.topicConfigKey(name), keys.encodeConfigs(own))
+    if (own.get(GUARD_KEY) === 'true') tree.set(keys.topicConfigKey(name), encodeConfigs(own))
   return [...tree, ...rebuilt.slice(-1)]
 }
 
@@ -113,21 +114,21 @@ function asSafeAs(
         scope,
         withValuesOf(presentOverrides.get(scope) ?? NONE, names, overrides.get(scope) ?? NONE),
       )
-      tree.set(keys.brokerConfigKey(scope), keys.encodeConfigs(overrides.get(scope)!))
+      tree.set(keys.brokerConfigKey(scope), encodeConfigs(overrides.get(scope)!))
     }
   }
   let topics = oldTopics
   const open = brokers.length === 0 ? [] : withOppositePolicies(...sides(brokers[0]!, topics))
   for (const name of open) {
     topics = new Map(topics).set(name, new Map([...topics.get(name)!, ...KEEPS_ALL]))
-    tree.set(keys.topicConfigKey(name), keys.encodeConfigs(topics.get(name)!))
+    tree.set(keys.topicConfigKey(name), encodeConfigs(topics.get(name)!))
   }
   for (const broker of brokers) {
     const safer = withSaferTopics(...sides(broker, topics))
     topics = safer.topics
     kept.push(...safer.kept)
     for (const { topic } of safer.kept)
-      tree.set(keys.topicConfigKey(topic!), keys.encodeConfigs(topics.get(topic!)!))
+      tree.set(keys.topicConfigKey(topic!), encodeConfigs(topics.get(topic!)!))
   }
   return {
     entries: [...tree, ...rebuilt.slice(-1)],
@@ -157,7 +158,7 @@ export function overridesIn(entries: readonly KeyValue[]): Map<string, Settings>
   const found = entries.flatMap(([key, value]) => {
     const meaning = keys.meaningOf(key)
     return meaning?.kind === 'brokerConfig'
-      ? [[meaning.broker, readable(value, keys.decodeConfigs) ?? NONE] as const]
+      ? [[meaning.broker, readable(value, decodeConfigs) ?? NONE] as const]
       : []
   })
   return new Map(found)
@@ -177,7 +178,7 @@ function brokersOf(files: readonly Settings[], scopes: readonly string[]): [numb
 function topicsIn({ topics, topicConfigs }: Known, other: Known): InEffect['topics'] {
   const found = [...topics].flatMap(([name, { id }]) => {
     const text = topicConfigs.get(name)
-    const settings = text === undefined ? NONE : readable(text, keys.decodeConfigs)
+    const settings = text === undefined ? NONE : readable(text, decodeConfigs)
     return settings !== undefined && other.topics.get(name)?.id === id ? [[name, settings] as const] : []
   })
   return new Map(found)

@@ -12,8 +12,7 @@ import { SECRET_KINDS, type SecretPart } from '../cluster-file/companions/list.t
 /** By name: `KEY`, or the name of a secret in the cluster's folder. */
 export type KeptSecrets = ReadonlyMap<string, { readonly text: string; readonly setMs: number }>
 
-export const KEY = 'key'
-export type { SecretPart }
+const KEY = 'key'
 
 export function secretName(part: SecretPart, name: string): string {
   return `${SECRET_KINDS[part]}s/${encodeURIComponent(name)}.secret`

@@ -99,8 +99,6 @@ export type HostTrouble =
   | { readonly code: 'host-key'; readonly line: string; readonly command: string | undefined }
   | { readonly code: 'sudo'; readonly line: string; readonly file: string }
 
-export { CommandFailed, HostError, LoginRefused }
-
 /** The time limit for a machine's first answer. It is short, because a machine that is off never answers. */
 const REACH_TIMEOUT_MS = 5_000
 /** The time limit until the login is complete. */

@@ -2,24 +2,26 @@
  * Checks and issues the certificates of a node's quorum member and broker. A usable certificate is left alone, even if
  * it expires soon. `rotate-certs` renews it.
  */
-import { howToGet, isVouchedFor, type Authority } from '../certificates/authority.ts'
-import { expiryWarnings } from '../certificates/expiry.ts'
+import { howToGet, type Authority } from '../certificates/authority.ts'
 import {
   addressesOf,
   described,
   flawOf,
+  type HostCertificates,
   hostNamesOf,
+  isVouchedFor,
   readHostCertificates,
   wantedLeaf,
-  type HostCertificates,
 } from '../certificates/host-certificates.ts'
+import { expiryWarnings } from '../certificates/expiry.ts'
 import { certificatesIn, firstCertificate } from '../../common/runtime/pem.ts'
 import { sealed, type FoundCertificates } from '../commands/certificates.ts'
 import { putFile, readFile } from '../commands/files.ts'
 import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Pending } from '../plan/difference.ts'
-import { HostError, type Host } from '../ssh/host.ts'
+import { HostError } from '../ssh/host-errors.ts'
+import type { Host } from '../ssh/host.ts'
 import {
   CERTIFICATES_FOLDER,
   CERTIFICATE_FILES,
@@ -31,7 +33,7 @@ import {
 } from '../commands/host-layout.ts'
 import { accessOf, lookAtFolder, sha256Of } from './files.ts'
 import type { ReleasedHost } from './services.ts'
-import { UNITS, unitState } from './units.ts'
+import { UNITS, unitState } from './unit-states.ts'
 import { plannedMode } from '../plan/plan.ts'
 import {
   filePending,

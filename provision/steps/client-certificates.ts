@@ -7,13 +7,14 @@ import { readFile } from 'node:fs/promises'
 
 import { certificatesIn, firstCertificate } from '../../common/runtime/pem.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
-import { howToGet, isVouchedFor, type Authority } from '../certificates/authority.ts'
+import { howToGet, type Authority } from '../certificates/authority.ts'
 import {
   advertisedNames,
   dayOf,
   described,
-  isFor,
   type HostCertificates,
+  isFor,
+  isVouchedFor,
 } from '../certificates/host-certificates.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { sealed, type FoundCertificates } from '../commands/certificates.ts'

@@ -10,7 +10,7 @@ import type { Host } from '../ssh/host.ts'
 import type { UsersDifference } from '../users/differences.ts'
 import { readIfThere, type ReadFile } from './files.ts'
 import type { PlannedHost } from './services.ts'
-import { unitState } from './units.ts'
+import { unitState } from './unit-states.ts'
 import { send } from './users.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import type { FoundCertificates } from '../commands/certificates.ts'
@@ -154,6 +154,3 @@ export function jsonIn<T>(file: Pick<ReadFile, 'text'> | undefined): Partial<T> 
     return undefined
   }
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { desiredTrust as wishedTrust }

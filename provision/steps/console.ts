@@ -82,7 +82,7 @@ export const consoleInstaller: Installer<WantedConsoles> = {
 }
 
 /** What cluster.yaml and the cluster's folder say of the consoles. Throws ProvisionError if a file cannot be used. */
-export async function wantedConsoles(target: HostsTarget, isSecure: boolean): Promise<WantedConsoles> {
+async function wantedConsoles(target: HostsTarget, isSecure: boolean): Promise<WantedConsoles> {
   const file = settingsOf(target)
   const { ui = {}, alerts = {} } = file
   const clientId = signOnOf(file)?.clientId

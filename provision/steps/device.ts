@@ -3,13 +3,13 @@
  * Existing data is safe: only an empty device is formatted, no device is mounted over files, and none changes its folder.
  */
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
-import { disksOf, NO_DEVICE, placeOfFolder, type DataDisk } from '../commands/data-disks.ts'
+import { type DataDisk, DISKS_PAGE, disksOf, NO_DEVICE, placeOfFolder } from '../commands/data-disks.ts'
 import * as devices from '../commands/device.ts'
 import type { FoundDevice } from '../commands/device.ts'
 import { growVolume, mappedDeviceOf } from '../commands/encryption.ts'
 import { reloadUnits } from '../commands/units.ts'
 import type { Pending } from '../plan/difference.ts'
-import { HostError } from '../ssh/host.ts'
+import { HostError } from '../ssh/host-errors.ts'
 import { LOG_ACCESS, LOG_FOLDER } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
 import {
@@ -23,7 +23,6 @@ import {
   type DataDevice,
   type DeviceLook,
 } from './encryption.ts'
-import { DISKS_PAGE } from './leaving-disks.ts'
 import { RecoveryKeys } from './recovery-keys.ts'
 
 /** The file system that an empty device gets. */

@@ -139,11 +139,6 @@ export async function isThere(host: Host, path: string): Promise<boolean> {
   return (await look(host, path)) !== undefined
 }
 
-/** Whether a release on the host has this file. The path is relative to the release's folder. */
-export function releaseHas(host: Host, release: string, file: string): Promise<boolean> {
-  return filesOfRelease(host, release).has(file)
-}
-
 /** Whether a release on the host has a feature (release/features.ts). `release` is an id, or `current` for the one in use. */
 export async function releaseCan(host: Host, release: string, feature: string): Promise<boolean> {
   return (await lackedBy(filesOfRelease(host, release), [feature])).length === 0

@@ -3,14 +3,13 @@
  * but the replicas lie on the present ones.
  */
 import { parseProperties } from '../../common/properties/properties-file.ts'
-import { logFoldersIn, logFoldersOf } from '../commands/data-disks.ts'
+import { DISKS_PAGE, logFoldersIn, logFoldersOf } from '../commands/data-disks.ts'
 import { BROKER_UNIT } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { propertiesText, type NodePlan } from '../plan/plan.ts'
 import { SIGNS } from '../release/features.ts'
 import { releaseCan } from './files.ts'
-import { DISKS_PAGE } from './leaving-disks.ts'
 import { textsOn } from './settings.ts'
 
 export const SIGN_OF_DISKS = SIGNS.disks

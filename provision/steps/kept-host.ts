@@ -133,6 +133,3 @@ async function presentSettings(node: Node): Promise<ReadonlyMap<string, string>>
     `${node.host.name}: ${CONFIG_FILES[BROKER_UNIT]} is missing or has no listeners. First run: npm run provision -- apply`,
   )
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type HostContext as Surroundings }

@@ -2,7 +2,7 @@
  * Keeps the number of a node's brokers when it goes back to an earlier release. The files that were kept of that release may
  * have another number, but the replicas lie where the present number has put them.
  */
-import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker } from '../../common/broker-ids.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'

@@ -21,7 +21,7 @@ import type { Pending } from '../plan/difference.ts'
 import { isThere, lookAtFile, lookAtFolder } from './files.ts'
 import { hasLogs } from './services.ts'
 import { lookAtTimer } from './timers.ts'
-import { unitState } from './units.ts'
+import { unitState } from './unit-states.ts'
 import { bucketUsesRole } from '../cluster-file/bucket.ts'
 
 export const AWS_LOGIN_SERVICE = 'aws-login.service'

@@ -9,7 +9,7 @@ import type { Entry } from '../../broker/metadata/store.ts'
 import { keyFilesOn, keyLacks, needsKeys, type KeyLack } from '../cluster/topic-keys.ts'
 import { BROKER_UNIT } from '../commands/host-layout.ts'
 import type { PlannedHost } from './services.ts'
-import { startedSettings, unitState } from './units.ts'
+import { startedSettings, unitState } from './unit-states.ts'
 
 /** `host` is the one that is about to be restarted or stopped. */
 export async function lacksInTheWay(

@@ -18,12 +18,10 @@ import { BROKER_UNIT, CONFIG_FILES } from '../commands/host-layout.ts'
 import { isRunning, reloadUnits } from '../commands/units.ts'
 import type { Look, Node } from '../hosts/node.ts'
 import type { Pending } from '../plan/difference.ts'
-import { HostError } from '../ssh/host.ts'
+import { HostError } from '../ssh/host-errors.ts'
 import { encryptionOf } from './encryption.ts'
 import { restart, stopWhereRunning } from './services.ts'
-import { startedSettings, unitState } from './units.ts'
-
-export { DISKS_PAGE }
+import { startedSettings, unitState } from './unit-states.ts'
 
 export async function diskState({ host }: Node, folder: string, device?: string): Promise<DiskState> {
   return parseDisk((await host.run(lookAtDisk(folder, device))).stdout)
@@ -115,7 +113,7 @@ function hasReplicas(node: Node, folder: string, partitions: readonly string[]):
 }
 
 /** The way to a node without the dead disk of a folder. */
-export function giveUp({ inventory }: Pick<Node, 'inventory'>, folder: string): string {
+function giveUp({ inventory }: Pick<Node, 'inventory'>, folder: string): string {
   return (
     `To give up its replicas, run "npm run provision -- stop --node ${inventory.id}", then "sudo umount ${folder}" on the host, ` +
     `then "npm run provision -- apply". The node copies them again from the other nodes (${DISKS_PAGE})`

@@ -22,8 +22,6 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import type { Host } from '../ssh/host.ts'
 import { accessOf, isThere, lookAtFolder, lookForNoFile, sha256Of } from './files.ts'
 
-export { KEYS_FOLDER }
-
 type KeysFile = Pick<ClusterFile, 'path' | 'name' | 'topics'>
 
 /**

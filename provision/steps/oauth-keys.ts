@@ -5,7 +5,7 @@ import { HOME, USER } from '../commands/host-layout.ts'
 import { releaseProgram } from '../commands/on-host.ts'
 import type { Node } from '../hosts/node.ts'
 import type { KeysQuestion } from '../on-host/oauth-keys.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 
 const UNTRUSTED = /certificate/i
 

@@ -7,11 +7,10 @@ import {
   Authority,
   type AuthorityPlace,
   howToGet,
-  isVouchedFor,
   LEAF_DAYS,
   serviceAuthorityName,
 } from '../certificates/authority.ts'
-import { described, isFor } from '../certificates/host-certificates.ts'
+import { described, isFor, isVouchedFor } from '../certificates/host-certificates.ts'
 import { issueLeaf, type KeyAndCertificate, makeAuthority } from '../certificates/x509.ts'
 import { sealed, type FoundCertificates } from '../commands/certificates.ts'
 import { putFile } from '../commands/files.ts'

@@ -36,8 +36,6 @@ interface NewDisks {
   readonly unmountedDisk?: { readonly device: string; readonly sizeMiB: number }
 }
 
-export { SYSTEM_MEMORY_MIB, type ClockOffset }
-
 export interface Wanted extends NodeMemory {
   readonly companionPorts?: readonly CompanionPort[]
   /** The brokers' settings. They decide how much of a disk stays free. */

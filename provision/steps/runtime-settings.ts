@@ -7,7 +7,7 @@
  * It also works the other way round. If brokers run with old values of dynamic settings, they get the new ones through
  * the quorum, so that none needs a restart.
  */
-import { brokerIdsOf } from '../../broker/config/node-brokers.ts'
+import { brokerIdsOf } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { Pending } from '../plan/difference.ts'
 import { processesOf } from '../plan/plan.ts'

@@ -2,7 +2,7 @@
  * Finds the services of a node that must be started or restarted, and why. Also waits until the services of all nodes
  * are healthy. The order of starts and restarts is in apply/.
  */
-import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker } from '../../common/broker-ids.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
 import type { Authority } from '../certificates/authority.ts'
@@ -38,7 +38,7 @@ import type { Release } from '../release/release.ts'
 import { memberLoss } from './member-data.ts'
 import type { Node } from '../hosts/node.ts'
 import { announceWork } from '../hosts/planned-work.ts'
-import { UNITS, startedSettings, startedText, unitState, type UnitStates } from './units.ts'
+import { UNITS, startedSettings, startedText, unitState, type UnitStates } from './unit-states.ts'
 import type { WantedBucket } from './bucket.ts'
 import type { WantedCompanions } from './companions/list.ts'
 
@@ -124,7 +124,7 @@ export function lookAtServices(
  * Says what a process was started with that differs from the plan and needs a restart. Undefined if there is nothing.
  * Settings that a running broker can take over are left to runtime-settings.ts.
  */
-export function staleness(
+function staleness(
   { digests, startsWith, settings, quorumConfig }: Omit<NodePlan, 'node' | 'units'>,
   unit: Unit,
   state: Pick<UnitState, 'digest' | 'startedWith' | 'startedSettings'>,

@@ -37,7 +37,6 @@ import type { WantedCompanions } from './companions/list.ts'
 
 export const ROTATION_FILE = '/etc/logrotate.d/brokerkit'
 export const ROTATION_SERVICE = 'log-rotation.service'
-export { ROTATION_TIMER }
 /** Login shells read it. The user's own profile would not do, because on some hosts the user owns its home, where root must not write. */
 export const PROFILE_FILE = '/etc/profile.d/brokerkit.sh'
 

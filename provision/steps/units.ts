@@ -4,22 +4,12 @@ import { buffer } from 'node:stream/consumers'
 
 import * as commands from '../commands/units.ts'
 import type { Pending } from '../plan/difference.ts'
-import { CommandFailed, HostError } from '../ssh/host.ts'
+import { CommandFailed, HostError } from '../ssh/host-errors.ts'
 import type { Unit } from '../commands/host-layout.ts'
 import type { NodePlan } from '../plan/plan.ts'
 import { lookAtFile, type WantedFile } from './files.ts'
 import type { Look, Node } from '../hosts/node.ts'
 import { UNITS, type UnitStates } from './unit-states.ts'
-
-export {
-  startedSettings,
-  startedText,
-  timerRuns,
-  UNITS,
-  unitState,
-  unitStates,
-  type UnitStates,
-} from './unit-states.ts'
 
 export async function lookAtUnits(node: Node, plan: NodePlan, asked: Promise<UnitStates>): Look {
   const { host } = node

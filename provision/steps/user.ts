@@ -4,7 +4,7 @@
  */
 import * as users from '../commands/users.ts'
 import type { Pending } from '../plan/difference.ts'
-import { HostError } from '../ssh/host.ts'
+import { HostError } from '../ssh/host-errors.ts'
 import { USER, USER_HOME } from '../commands/host-layout.ts'
 import { lookAtFile, lookForNoFile } from './files.ts'
 import type { Look, Node } from '../hosts/node.ts'

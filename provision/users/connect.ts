@@ -191,6 +191,3 @@ export function checkClientOptions(
     `there is no listener ${chosen} for this client. Choose one of: ${fitting.join(', ')}`,
   )
 }
-
-/** @deprecated The names up to 0.5.0. */
-export { type ClientOptions as Wishes, checkClientOptions as checkWishes }

@@ -14,7 +14,7 @@ import type { TopicSettings, UserSettings, UsersFile } from '../cluster-file/sec
 import { groupSettingsOf, TAKES_DEAD_LETTERS, TOPIC_KEY, topicsOfQueue } from '../cluster-file/queues.ts'
 import { notServedText, takenText, type ShareGroups } from '../on-host/queues.ts'
 import { quote } from '../commands/shell.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 import type { Found } from '../plan/difference.ts'
 import { aclsByTeam, aclsByUser, entryOf, rulesText, wantedAcls, wantedTeamAcls } from './rights.ts'
 import { companionOfUser } from '../cluster-file/companions/list.ts'

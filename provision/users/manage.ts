@@ -12,7 +12,7 @@ import {
   SCRAM_MECHANISMS,
   saltPassword,
   type ScramMechanism,
-} from '../../broker/security/credentials.ts'
+} from '../../common/security/scram.ts'
 import { userText, withUser, withoutUser, withoutUserInQueues } from '../cluster-file/edit.ts'
 import type { UserSettings } from '../cluster-file/security.ts'
 import { quote } from '../commands/shell.ts'
@@ -229,6 +229,3 @@ export async function removeUser(cluster: UserCluster, name: string): Promise<Re
     remarks.push(`${name} is still in the setting super.users. Remove the name there.`)
   return { user: name, changes: changes.map(({ done }) => done), unconfirmed, remarks }
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type PasswordOptions as PasswordWishes }

@@ -4,7 +4,7 @@ import { CLUSTER_NAME, RESOURCE_CODES, type Acl, type ResourceType } from '../..
 import { streamsRights } from '../../common/security/streams-rights.ts'
 import type { TeamSettings } from '../cluster-file/oauth.ts'
 import type { UserSettings, UsersFile } from '../cluster-file/security.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 import { toConsumeAs, toDescribe, toWrite, workerGrants, type Grant } from '../plan/connect-rights.ts'
 
 /** What each list of an entry allows. In Kafka, both `read` and `write` include `describe`. */

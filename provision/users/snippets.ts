@@ -3,7 +3,7 @@
  * file works on any machine. The functions are pure.
  */
 import { quote } from '../commands/shell.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 import { KAFKAJS_GUARD } from './kafkajs-guard.ts'
 
 export const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN', 'OAUTHBEARER'] as const
@@ -652,6 +652,3 @@ function goMechanism({ mechanism, user, password }: PasswordLogin): string {
     ? `plain.${auth}.AsMechanism()`
     : `scram.${auth}.AsSha${mechanism.slice(-3)}Mechanism()`
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type TokenOptions as TokenWishes }

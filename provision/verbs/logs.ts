@@ -58,7 +58,7 @@ export const logs = verb<LogsOptions>({
       { entryJson, formatEntry },
     ] = await Promise.all([
       import('../hosts/fleet.ts'),
-      import('../steps/units.ts'),
+      import('../steps/unit-states.ts'),
       import('../watch/log-stream.ts'),
       import('../watch/log-text.ts'),
     ])

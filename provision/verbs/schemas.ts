@@ -1,13 +1,12 @@
 /** `schemas` lists the subjects of the schema registry, imports another registry, and repairs its topic. */
 import { Argument, Option } from 'commander'
 
-import { counted } from '../../diagnosis/words.ts'
+import { counted, inLine } from '../../diagnosis/words.ts'
 import type { Registry } from '../../schemas/registry/import.ts'
 import type { Version } from '../../schemas/registry/records.ts'
 import type { Rewritten } from '../../schemas/registry/rewrite.ts'
 import type { RegistryAnswer, RegistryCall } from '../on-host/registry-call.ts'
 import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
-import { inLine } from '../operator/printable.ts'
 import { ProvisionError, UsageError } from '../operator/provision-error.ts'
 import { clusterNameOption, type Place, verb } from './verb.ts'
 
@@ -157,11 +156,12 @@ function listed(title: string, lines: readonly string[]): string[] {
 
 /** `url` replaces the one in the file. */
 async function registryIn(file: string | undefined, url?: string): Promise<Registry> {
-  const [{ ClientProperties }, { readClientProperties }, { registryOptionsOf, SchemaRegistry }] =
+  const [{ ClientProperties }, { readClientProperties }, { SchemaRegistry }, { registryOptionsOf }] =
     await Promise.all([
       import('../../client/properties.ts'),
       import('../../client/properties-file.ts'),
       import('../../schemas/serdes/registry-client.ts'),
+      import('../../schemas/serdes/registry-properties.ts'),
     ])
   try {
     const given = file === undefined ? new ClientProperties({}) : readClientProperties(file)

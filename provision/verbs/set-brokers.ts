@@ -1,7 +1,7 @@
 /** `set-brokers` changes how many brokers each node runs, while clients keep working. */
 import { Argument, InvalidArgumentError, Option } from 'commander'
 
-import { MAX_PROCESSES } from '../../broker/config/node-brokers.ts'
+import { MAX_PROCESSES } from '../../common/broker-ids.ts'
 import type { BrokerCount, BrokersSet } from '../membership/set-brokers.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
 import type { Progress } from '../operator/progress.ts'

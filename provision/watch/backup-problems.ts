@@ -1,9 +1,8 @@
 /** Finds backups that fail or are old, timers that do not run, and a missing logrotate. Ages are by each host's own clock. */
 import { newestBackupText, oldBackupProblems } from '../../diagnosis/backup-problems.ts'
-import { ageText } from '../../diagnosis/words.ts'
+import { ageText, inLine } from '../../diagnosis/words.ts'
 import { BACKUP_FOLDER, BROKER_UNIT, USER } from '../commands/host-layout.ts'
 import { BACKUP_ACCESS } from '../commands/backups.ts'
-import { inLine } from '../operator/printable.ts'
 import { BACKUP_SERVICE, BACKUP_TIMER } from '../steps/backups.ts'
 import { isSeen, type ClusterFacts, type SeenNode } from './facts.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'

@@ -1,5 +1,5 @@
 /** Asks the brokers of a host about the bucket, for `status` and `doctor`. */
-import { brokerIdsOf } from '../../broker/config/node-brokers.ts'
+import { brokerIdsOf } from '../../common/broker-ids.ts'
 import { metricsSocketUrl } from '../../common/http/read-metrics.ts'
 import { bucketSignsIn, bucketStatusOf, type BucketStatus } from '../../diagnosis/bucket-problems.ts'
 import { HOME, METRICS_SOCKETS_FOLDER, USER } from '../commands/host-layout.ts'

@@ -3,7 +3,7 @@
  * cause them. Clients choose their ids and names. So these never decide what is found, and only plain names go into commands.
  */
 import { parseLine, type ParsedLine } from '../commands/log-line.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 import { BROKERS } from '../plan/security.ts'
 import { isSeen, type ClusterFacts } from './facts.ts'
 import type { Problem, ProblemKind } from '../../diagnosis/known-problems.ts'

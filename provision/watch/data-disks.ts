@@ -1,5 +1,5 @@
 /** Looks at each disk of a node that has several, and finds those that the brokers cannot use. */
-import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker } from '../../common/broker-ids.ts'
 import { DISKS_PAGE, logFoldersIn } from '../commands/data-disks.ts'
 import { lookAtDisk, parseDisk, type DiskState } from '../commands/disk-state.ts'
 import { usedPercent } from '../commands/vitals.ts'

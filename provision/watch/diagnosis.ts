@@ -14,15 +14,8 @@ import { bucketOn } from './bucket.ts'
 import { clientProblems } from './client-problems.ts'
 import { diskProblems } from './disk-problems.ts'
 import { extraBrokerProblems } from './extra-broker-problems.ts'
-import {
-  isSeen,
-  lastRunOf,
-  namesOf,
-  softwareOf,
-  type ClusterFacts,
-  type NodeFacts,
-  type SeenNode,
-} from './facts.ts'
+import { isSeen, lastRunOf, softwareOf, type ClusterFacts, type NodeFacts, type SeenNode } from './facts.ts'
+import { namesOf } from '../../diagnosis/words.ts'
 import { fileProblems } from './file-problems.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import { findingsOf } from '../../diagnosis/findings.ts'

@@ -2,13 +2,13 @@
  * Finds problems of nodes that run several brokers. It looks only at nodes whose first broker serves. Other nodes have one
  * finding for all their brokers.
  */
-import { BROKER_STEP, brokerIdsOf, processesToRun } from '../../broker/config/node-brokers.ts'
+import { BROKER_STEP, brokerIdsOf, processesToRun } from '../../common/broker-ids.ts'
 import { BROKER_UNIT, replicationPort } from '../commands/host-layout.ts'
 import { parseLine, type LogLine } from '../commands/log-line.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine, namesOf } from '../../diagnosis/words.ts'
 import { saidNow } from '../steps/last-words.ts'
 import { portNames } from './extra-ports.ts'
-import { isSeen, namesOf, type ClusterFacts, type SeenNode } from './facts.ts'
+import { isSeen, type ClusterFacts, type SeenNode } from './facts.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { kindOf } from './log-patterns.ts'
 import { brokersOn, type BrokerStatus } from './node-brokers.ts'

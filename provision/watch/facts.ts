@@ -12,8 +12,8 @@ import type { UnitState } from '../commands/units.ts'
 import type { KeyFiles } from '../cluster/topic-keys.ts'
 import type { whyLocked } from '../commands/encryption.ts'
 import type { FileAccess, SystemFacts, Vitals } from '../commands/vitals.ts'
-import type { ClockOffset } from '../steps/preflight.ts'
-import type { UnitStates } from '../steps/units.ts'
+import type { ClockOffset } from '../../diagnosis/clock-problems.ts'
+import type { UnitStates } from '../steps/unit-states.ts'
 import type { LogLine } from '../commands/log-line.ts'
 import type { DiskFacts } from './data-disks.ts'
 import type { Forecast } from '../../diagnosis/disk-forecast.ts'
@@ -25,8 +25,6 @@ import type { CompanionFacts } from './companions.ts'
 import type { HostTrouble } from '../ssh/host.ts'
 import type { Symptoms } from '../../common/runtime/symptoms.ts'
 import type { Software } from '../../diagnosis/software-problems.ts'
-
-export { namesOf } from '../../diagnosis/words.ts'
 
 export interface ClusterFacts {
   readonly cluster: string

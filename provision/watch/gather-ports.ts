@@ -7,8 +7,6 @@ import { PORTS, QUORUM_UNIT } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
 import type { BlockedPort } from './extra-ports.ts'
 
-export { tryFromHere, type ClientPort }
-
 export interface TriedPort extends ClientPort {
   /** The result on this machine. Undefined if this machine is one of the nodes. */
   readonly here: TryResult | undefined

@@ -2,7 +2,8 @@
  * Collects the facts for `status` and `doctor` from the quorum and from all hosts that can be reached, at the same time.
  * Changes nothing and takes no lock.
  */
-import { loadConfig, TopicConfig, type Config } from '../../broker/config/config.ts'
+import { loadConfig, type Config } from '../../broker/config/config.ts'
+import { TopicConfig } from '../../broker/config/topic-config.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { reserveBytes as reserveOf } from '../../broker/storage/directories/disk-reserve.ts'
@@ -41,7 +42,7 @@ import { blockedExtraPorts } from './extra-ports.ts'
 import type { ClusterFacts, HostFacts, NodeFacts } from './facts.ts'
 import { tryClientPorts } from './gather-ports.ts'
 import { lookAtWorker } from './workers.ts'
-import type { HostError } from '../ssh/host.ts'
+import type { HostError } from '../ssh/host-errors.ts'
 import { stuckPeers } from './lost-packets.ts'
 import type { Symptoms } from '../../common/runtime/symptoms.ts'
 import { desiredIn } from '../cluster-file/companions/list.ts'

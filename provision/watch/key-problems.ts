@@ -2,7 +2,7 @@
 import { fixOf, keyLacks, lackText, type KeyLack } from '../cluster/topic-keys.ts'
 import type { ClusterFacts } from './facts.ts'
 import type { NamedNode, Problem } from '../../diagnosis/known-problems.ts'
-import { isKeyFile } from '../../broker/encryption/key-file.ts'
+import { isKeyFile } from '../../broker/config/keys/broker-encryption.ts'
 import { type Fix, run, say } from '../../diagnosis/steps.ts'
 
 export function keyProblems({ nodes, view }: ClusterFacts): Problem[] {

@@ -3,7 +3,7 @@ import { styleText } from 'node:util'
 
 import type { LogEntry } from './log-stream.ts'
 import { parseLine } from '../commands/log-line.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine } from '../../diagnosis/words.ts'
 
 type Colour = Parameters<typeof styleText>[0]
 

@@ -1,5 +1,5 @@
 /** Finds in the facts which brokers each node has, and in which state they are. */
-import { brokerIdsOf, nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
+import { brokerIdsOf, nodeOfBroker, portOfBroker } from '../../common/broker-ids.ts'
 import { countLed } from '../../broker/metadata/led-partitions.ts'
 import { replicaCounts } from '../cluster/brokers-of-node.ts'
 import { BROKER_UNIT, PORTS } from '../commands/host-layout.ts'

@@ -10,8 +10,6 @@ import {
 } from '../../diagnosis/partition-problems.ts'
 import { minInsync } from '../cluster/disruption.ts'
 
-export type { PartitionCounts }
-
 type Counted = Pick<MetadataImage, 'topics' | 'brokerConfigs'>
 
 interface Facts {

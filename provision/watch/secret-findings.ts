@@ -2,7 +2,7 @@
  * Finds secrets that could be lost. These findings depend on the control machine, not only on the cluster. They are
  * notices, because clients work.
  */
-import { isKeyFile } from '../../broker/encryption/key-file.ts'
+import { isKeyFile } from '../../broker/config/keys/broker-encryption.ts'
 import { CERTIFICATE_FILES, CLIENT_CERTIFICATE_FILES } from '../commands/host-layout.ts'
 import { dataKeysIn } from '../cluster/topic-keys.ts'
 import { risksOf } from '../secrets/copies.ts'

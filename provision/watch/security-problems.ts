@@ -4,18 +4,11 @@ import { renewalOf } from '../certificates/expiry.ts'
 import { BROKER_UNIT, BROKERS_PORT, CERTIFICATE_FILES } from '../commands/host-layout.ts'
 import { parseLine, type ParsedLine } from '../commands/log-line.ts'
 import { isRunning } from '../commands/units.ts'
-import { inLine } from '../operator/printable.ts'
+import { inLine, namesOf } from '../../diagnosis/words.ts'
 import { BROKERS, OPTIONAL_LISTENERS, SECURITY_MODES, securityModeOf, strictest } from '../plan/security.ts'
 import { saidNow } from '../steps/last-words.ts'
 import { startedSettings } from '../steps/unit-states.ts'
-import {
-  isSeen,
-  namesOf,
-  type CertificateFacts,
-  type ClusterFacts,
-  type HostFacts,
-  type SeenNode,
-} from './facts.ts'
+import { isSeen, type CertificateFacts, type ClusterFacts, type HostFacts, type SeenNode } from './facts.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { brokersOn, serviceName } from './node-brokers.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'

@@ -65,14 +65,14 @@ export interface SelfTest extends SelfTestResult {
 }
 
 /** etcd's own limit. If syncs take longer than heartbeats, the members elect a new leader again and again. */
-export const MAX_QUORUM_SYNC_P99_MS = 10
+const MAX_QUORUM_SYNC_P99_MS = 10
 /** Records do not wait for the broker's syncs. Checkpoints and a clean stop do. */
-export const MAX_LOG_SYNC_P99_MS = 100
+const MAX_LOG_SYNC_P99_MS = 100
 /** About half the speed of a 1 Gbit/s link. A follower that catches up must not fall further behind. */
-export const MIN_WRITE_MBPS = 50
+const MIN_WRITE_MBPS = 50
 /** A thirtieth of the quorum's election timeout (300 ms). */
-export const MAX_ROUND_TRIP_P99_MS = 10
-export const MIN_NETWORK_MBPS = 50
+const MAX_ROUND_TRIP_P99_MS = 10
+const MIN_NETWORK_MBPS = 50
 
 export function judge(
   disks: readonly DiskFigures[],

@@ -21,7 +21,7 @@ import type { Node } from '../hosts/node.ts'
 import { withHosts } from '../apply/with-hosts.ts'
 import { processesOf } from '../plan/plan.ts'
 import { securityModeOf } from '../plan/security.ts'
-import { startedSettings, unitState } from '../steps/units.ts'
+import { startedSettings, unitState } from '../steps/unit-states.ts'
 import { blockedExtraPorts } from './extra-ports.ts'
 import {
   judge,

@@ -2,7 +2,8 @@
 import { createHmac, randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { Cluster, type ClusterOptions } from '../../client/cluster.ts'
+import { Cluster } from '../../client/cluster.ts'
+import type { ClusterOptions } from '../../client/cluster-options.ts'
 import { checked } from '../../client/errors.ts'
 import { OPERATION_CODES, type Operation } from '../../common/protocol/acl-codes.ts'
 import { DescribeCluster } from '../../common/protocol/apis/describe-cluster.ts'
@@ -53,7 +54,7 @@ const TOPICS_AT_ONCE = 1000
 const MAX_TOPIC_CHARACTERS = 249
 
 /** `orders-key` and `orders-value` belong to the topic `orders`. Any other subject counts as a topic of its own name. */
-export function topicOf(subject: string): string {
+function topicOf(subject: string): string {
   const topic = subject.replace(/(?<=.)-(key|value)$/, '').replaceAll(/[^\w.-]|^\.\.?$/g, '_')
   return topic.slice(0, MAX_TOPIC_CHARACTERS)
 }

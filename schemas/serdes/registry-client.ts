@@ -4,10 +4,6 @@ import type { SchemaType } from '../formats/format.ts'
 import { RegistryError } from './errors.ts'
 import { RegistryCalls, type RegistryOptions } from './registry-calls.ts'
 
-export { RegistryAwayError, RegistryError } from './errors.ts'
-export type { RegistryLogin, RegistryOptions } from './registry-calls.ts'
-export { registryOptionsOf } from './registry-properties.ts'
-
 export interface Reference {
   /** The name by which the schema uses the other one: a type of Avro, an import of Protobuf, or a `$ref`. */
   readonly name: string

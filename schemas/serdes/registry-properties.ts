@@ -1,6 +1,6 @@
 /** Reads the settings of Confluent's clients for a registry, by their names. */
 import { parseAddress } from '../../client/address.ts'
-import type { ClusterOptions } from '../../client/cluster.ts'
+import type { ClusterOptions } from '../../client/cluster-options.ts'
 import { ClientProperties } from '../../client/properties.ts'
 import { ConfigError } from '../../common/properties/config-error.ts'
 import type { Environment } from '../../common/properties/config-providers.ts'

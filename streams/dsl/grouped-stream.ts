@@ -14,8 +14,6 @@ import {
   windowsOf,
 } from './windows.ts'
 
-export type { SessionOptions, WindowOptions }
-
 /** `ResultKey` is the key with its window, if it has one. */
 class Groups<K, V, ResultKey, Deleted extends null> {
   protected readonly grouping: Grouping

@@ -83,7 +83,7 @@ export class TableStore {
   }
 }
 
-export function viewOf(layout: Layout): View {
+function viewOf(layout: Layout): View {
   return {
     stores: [layout],
     open(context) {

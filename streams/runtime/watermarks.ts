@@ -132,7 +132,7 @@ export class Snapshot {
   }
 }
 
-export function lowest(floors: readonly Floor[]): Floor {
+function lowest(floors: readonly Floor[]): Floor {
   return floors.reduce((a, b) => (b.ms < a.ms ? b : a))
 }
 

@@ -1,6 +1,7 @@
 /** Our own consumer as a member of a group. */
 import { Cluster } from '../../client/cluster.ts'
-import { Consumer, type ConsumerOptions } from '../../client/consumer/consumer.ts'
+import { Consumer } from '../../client/consumer/consumer.ts'
+import type { ConsumerOptions } from '../../client/consumer/options.ts'
 import { Ownership, type StartReader } from '../support/group-readers.ts'
 
 export function ourReader(kind: ConsumerOptions): StartReader {

@@ -9,7 +9,7 @@ import path from 'node:path'
 import { jest } from '@jest/globals'
 
 import { decodeTransactionRecord } from '../../broker/coordinator/transactions/transaction-records.ts'
-import { partitionOfKey } from '../../broker/coordinator/java-hash.ts'
+import { partitionOfKey } from '../../common/protocol/java-hash.ts'
 import type { KafkaError } from '../../common/protocol/errors.ts'
 import { CrashingFiles } from '../support/crashing-files.ts'
 import { kafkaTools } from '../setup/kafka-tools.ts'

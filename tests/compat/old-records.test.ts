@@ -8,7 +8,7 @@ import path from 'node:path'
 import { jest } from '@jest/globals'
 import { type Admin, CompressionTypes, Kafka, logLevel, type Producer } from 'kafkajs'
 
-import { partitionOfKey } from '../../broker/coordinator/java-hash.ts'
+import { partitionOfKey } from '../../common/protocol/java-hash.ts'
 import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
 import { kafkaTools } from '../setup/kafka-tools.ts'
 import { runKafkaTool } from '../support/kafka-tools-runner.ts'

@@ -4,7 +4,7 @@
  */
 import { execa } from 'execa'
 
-import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker } from '../../common/broker-ids.ts'
 import { BROKER_UNIT, LOG_FOLDER } from '../../provision/commands/host-layout.ts'
 import type { Outcome } from '../../provision/operator/outcome.ts'
 import { addNode } from '../../provision/verbs/add-node.ts'

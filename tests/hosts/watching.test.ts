@@ -20,7 +20,7 @@ import {
   OUTPUT_FILES,
 } from '../../provision/commands/host-layout.ts'
 import { OPTIONAL_LISTENERS, TOKEN_SECRET } from '../../provision/plan/security.ts'
-import { UNITS } from '../../provision/steps/units.ts'
+import { UNITS } from '../../provision/steps/unit-states.ts'
 import { apply } from '../../provision/verbs/apply.ts'
 import { rotateCerts } from '../../provision/verbs/rotate-certs.ts'
 import { secure } from '../../provision/verbs/secure.ts'

@@ -171,8 +171,8 @@ test('makes a release for hosts with another processor, whose packages npm has n
     etcd,
     cache: newPath('cache'),
   }
-  const build = `require('brokerkit/client')
-require('brokerkit/provision/release/release.ts').buildRelease({ ...${JSON.stringify(options)}, report() {} }).then(({ file }) => console.log(file))`
+  const build = `require('./node_modules/brokerkit/packaging/types.cjs')
+require('./node_modules/brokerkit/provision/release/release.ts').buildRelease({ ...${JSON.stringify(options)}, report() {} }).then(({ file }) => console.log(file))`
   const built = await run(project, 'node', '--eval', build)
   expect(built).toMatchObject({ exitCode: 0, stderr: '' })
   const { stdout } = await execa('tar', ['--list', '--file', built.stdout])
@@ -222,11 +222,15 @@ test('the demo of Streams starts, and reads its file', async () => {
   })
 })
 
-test('files can be named by their paths, also by the paths that they had before', async () => {
-  const resolve = "require.resolve('brokerkit/broker/server.ts'); require('brokerkit/package.json').name"
-  expect(await run(project, 'node', '--print', resolve)).toMatchObject({ stdout: 'brokerkit' })
-  const load = "require('brokerkit/client'); require('brokerkit/broker/protocol/errors.ts').errorName(0)"
-  expect(await run(project, 'node', '--print', load)).toMatchObject({ stdout: 'NONE', stderr: '' })
+test('only the libraries and package.json can be imported', async () => {
+  expect(await run(project, 'node', '--print', "require('brokerkit/package.json').name")).toMatchObject({
+    stdout: 'brokerkit',
+  })
+  for (const name of ['broker/server.ts', 'lib/client.js'])
+    expect(await run(project, 'node', '--eval', `require('brokerkit/${name}')`)).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('ERR_PACKAGE_PATH_NOT_EXPORTED'),
+    })
 })
 
 test('an older Node starts the Node that npm installed, or reports that it is missing', async () => {

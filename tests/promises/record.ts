@@ -4,23 +4,13 @@
  * change. The release runs with today's node_modules. If it needs other packages, `--packages FOLDER` names its own node_modules.
  */
 import { execFileSync } from 'node:child_process'
-import {
-  cpSync,
-  existsSync,
-  globSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
 
-import { sourcesIn } from './offer/imports.ts'
-import { fileBehind, ROOT } from './offer/package.ts'
+import { ROOT } from './offer/package.ts'
 
 const RELEASES = path.join(ROOT, 'tests/fixtures/releases')
 
@@ -42,14 +32,10 @@ try {
   execFileSync('tar', ['-x', '-C', checkout], { input: git('archive', commit) })
   symlinkSync(path.resolve(values.packages), path.join(checkout, 'node_modules'))
   symlinkSync(path.join(ROOT, '.test-tools'), path.join(checkout, '.test-tools'))
-  // The release may lack these programs. They import the release's own code.
-  const own = path.join(checkout, 'tests/promises')
-  cpSync(import.meta.dirname, own, { recursive: true })
-  importFormerPaths(own)
   const samples = path.join(checkout, 'samples')
   // The samples must not depend on this machine's cores or on its temporary folder.
   const env = { ...process.env, BROKERKIT_CORES: '2', BROKERKIT_UI: 'off', TMPDIR: '/tmp' }
-  execFileSync(process.execPath, [path.join(own, 'recorder.ts'), samples], {
+  execFileSync(process.execPath, ['tests/promises/recorder.ts', samples], {
     cwd: checkout,
     env,
     stdio: 'inherit',
@@ -57,17 +43,4 @@ try {
   cpSync(samples, output, { recursive: true })
 } finally {
   rmSync(checkout, { recursive: true })
-}
-
-/** Files may have moved since the release. Today's `exports` say where, so the programs in `folder` get the former paths. */
-function importFormerPaths(folder: string): void {
-  const formerPaths = new Map(sourcesIn(checkout).map((former) => [fileBehind(former), former]))
-  for (const program of globSync('**/*.ts', { cwd: folder })) {
-    const file = path.join(folder, program)
-    const text = readFileSync(file, 'utf8').replaceAll(
-      /(?<=from '(?:\.\.\/)+)\w[^']*/g,
-      (present) => formerPaths.get(present) ?? present,
-    )
-    writeFileSync(file, text)
-  }
 }

@@ -1,13 +1,11 @@
 /**
- * `node recorder.ts FOLDER` runs in the checkout of a release, where `record.ts` puts it. That release stores data of every kind.
+ * `node recorder.ts FOLDER` runs in the checkout of a release, where `record.ts` starts it. That release stores data of every kind.
  * The samples in FOLDER are the stored files, and what clients saw of the data.
  */
 import { mkdirSync, rmSync } from 'node:fs'
 import process from 'node:process'
 
-import { sourcesIn } from './offer/imports.ts'
 import { offerOfThis } from './offer/offer.ts'
-import { MAPPED_PATHS, ROOT } from './offer/package.ts'
 import {
   recordCapture,
   recordConnect,
@@ -32,7 +30,7 @@ import { recordBucket, recordJournal, recordPoints } from './recording/storage.t
 import { recordRuns, recordSecrets } from './recording/team.ts'
 
 mkdirSync(OUTPUT, { recursive: true })
-write('offer.json', await offerOfThis([...sourcesIn(ROOT), ...MAPPED_PATHS]))
+write('offer.json', await offerOfThis())
 await recordClusterFiles()
 for (const record of [
   recordConsole,

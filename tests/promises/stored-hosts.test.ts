@@ -12,18 +12,17 @@ import {
   BROKER_UNIT,
   CERTIFICATES_FOLDER,
   CONFIG_FILES,
-  HOME,
   STARTED_WITH,
 } from '../../provision/commands/host-layout.ts'
 import { buildRelease } from '../../provision/release/release.ts'
-import { KEYS_FOLDER } from '../../provision/steps/master-keys.ts'
+import { KEYS_FOLDER } from '../../provision/commands/topic-keys.ts'
 import { RecoveryKeys } from '../../provision/steps/recovery-keys.ts'
 import { ProvisioningTrial } from '../support/provisioning-trial.ts'
 import { smallCheckout } from '../support/small-checkout.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { readingsOf } from './stored/cluster-files.ts'
 import { becomeMachine } from './stored/machines.ts'
-import { FOLDER, offerOf, openSample, openSecureSample, releasesWith } from './stored/samples.ts'
+import { FOLDER, openSample, openSecureSample, releasesWith } from './stored/samples.ts'
 import { secureHosts, VOLUME } from './stored/secure-hosts.ts'
 
 const newPath = tempFolder()
@@ -121,13 +120,6 @@ describe.each(releasesWith('secure-hosts'))('the secure hosts of release %s', (r
     expect((await apply()).changes).not.toEqual([])
     expect(await apply()).toMatchObject({ changes: [], deeds: [] })
     expect(state()).toMatchObject(before)
-
-    // Rollback tells by the names of a release's files what that release can do. Machines in memory unpack no files.
-    for (const source of Object.keys(offerOf(release).package!.imports))
-      for (const { entries } of trial.machines)
-        entries.set(`${HOME}/releases/release-1/${source}`, { kind: 'file', text: '', owner: '', mode: '' })
-    expect(await trial.rollBack()).toMatchObject({ release: 'release-1' })
-    expect(state()).toEqual(before)
   })
 
   test('provisioning finds the recovery key of a volume', async () => {

@@ -7,7 +7,7 @@ export const LANES = ['quick', 'heavy', 'install', 'real', 'hosts', 'slow'] as c
 export type Lane = (typeof LANES)[number]
 
 /** In CPU seconds. Two cores work off about 85 of them in a minute. `required` is what `--for-ci` always runs. */
-export const BUDGETS = {
+const BUDGETS = {
   quick: 260,
   heavy: 3800,
   install: 600,

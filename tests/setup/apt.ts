@@ -13,7 +13,7 @@ const UPDATE_TIMEOUT_MS = 180_000
 const INSTALL_TIMEOUT_MS = 600_000
 
 /** Why apt cannot be used here; undefined when it can. */
-export function aptUnusable(): string | undefined {
+function aptUnusable(): string | undefined {
   if (!existsSync('/usr/bin/apt-get')) return 'this system has no apt-get'
   if (process.getuid?.() !== 0) return 'installing it needs root'
   return undefined

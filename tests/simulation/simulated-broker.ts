@@ -3,7 +3,7 @@
  * power, clock and links. The first broker starts the others and takes them along, as in broker/extra-brokers.ts.
  */
 import { type Config, loadConfig } from '../../broker/config/config.ts'
-import { brokerIdsOf, portOfBroker } from '../../broker/config/node-brokers.ts'
+import { brokerIdsOf, portOfBroker } from '../../common/broker-ids.ts'
 import { configOf, settingsOfBrokers } from '../../broker/config/node-config.ts'
 import { BrokerServer } from '../../broker/server.ts'
 import { randomUuid } from './random.ts'

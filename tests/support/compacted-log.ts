@@ -17,7 +17,7 @@ import { CrashingFiles } from './crashing-files.ts'
 import { openLogs, TOPIC_ID } from './log-scene.ts'
 import { ManualClock } from './manual-clock.ts'
 
-export const LOG_DIRECTORY = '/logs'
+const LOG_DIRECTORY = '/logs'
 const EPOCH = 0
 
 /** Rolls a segment every few batches, with an index entry for almost every batch. */

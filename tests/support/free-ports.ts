@@ -1,6 +1,6 @@
 /** Consecutive TCP ports of the loopback on which no process listens. */
 import { createServer } from 'node:net'
-import { brokerIdsOf } from '../../broker/config/node-brokers.ts'
+import { brokerIdsOf } from '../../common/broker-ids.ts'
 
 /** Below the range from which systems take ports for outgoing connections. */
 const FIRST = 20_000

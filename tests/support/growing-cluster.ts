@@ -2,17 +2,18 @@
  * A cluster in memory that nodes join and leave. It has four machines, of which three are provisioned first.
  * Its quorum has members, as etcd counts them. Its partitions move when brokers are asked to move them.
  */
-import { brokerIdsOf, brokerOfFolder, isBrokerOf } from '../../broker/config/node-brokers.ts'
+import { brokerIdsOf, isBrokerOf } from '../../common/broker-ids.ts'
+import { brokerOfFolder } from '../../broker/config/node-brokers.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import {
   brokerKey,
-  encodeConfigs,
   encodePartitionState,
   encodeTopic,
   partitionStateKey,
   topicConfigKey,
   topicKey,
 } from '../../broker/metadata/keys.ts'
+import { encodeConfigs } from '../../broker/metadata/json-values.ts'
 import { setQuorumAside } from '../../provision/commands/backups.ts'
 import { lookAtBrokerFolders, removeBrokerFolder } from '../../provision/commands/broker-folders.ts'
 import * as files from '../../provision/commands/files.ts'
@@ -21,7 +22,8 @@ import * as removal from '../../provision/commands/removal.ts'
 import type { Command } from '../../provision/commands/shell.ts'
 import { restartUnit } from '../../provision/commands/units.ts'
 import { leaveSudoGroup } from '../../provision/commands/users.ts'
-import { HostError, type Output, type RunOptions } from '../../provision/ssh/host.ts'
+import { HostError } from '../../provision/ssh/host-errors.ts'
+import type { Output, RunOptions } from '../../provision/ssh/host.ts'
 import { takeIn, type AddedNode } from '../../provision/membership/add-node.ts'
 import { takeOut, type RemovedNode } from '../../provision/membership/remove-node.ts'
 import { takePlace, type ReplacedNode } from '../../provision/membership/replace-node.ts'
@@ -38,7 +40,8 @@ import {
   USER,
 } from '../../provision/commands/host-layout.ts'
 import { processesOf } from '../../provision/plan/plan.ts'
-import type { DiskUse, SettingsToAlter } from '../../provision/on-host/broker-admin.ts'
+import type { DiskUse } from '../../provision/on-host/broker-admin.ts'
+import type { SettingsToAlter } from '../../provision/on-host/admin-requests.ts'
 import { encodedBroker } from './fake-brokers.ts'
 import { MachineInMemory, same, valuesOf, type Fate } from './machine-in-memory.ts'
 import { CLUSTER_FILE, ProvisioningTrial, type Wanted } from './provisioning-trial.ts'

@@ -12,11 +12,11 @@ import { isDeepStrictEqual } from 'node:util'
 import {
   brokerConfigKey,
   encodeClusterId,
-  encodeConfigs,
   encodeController,
   encodePartitionState,
   encodeTopic,
 } from '../../broker/metadata/keys.ts'
+import { encodeConfigs } from '../../broker/metadata/json-values.ts'
 import type { Endpoint } from '../../broker/metadata/image.ts'
 import { appendAudit } from '../../provision/commands/audit.ts'
 import { certificatesIn } from '../../common/runtime/pem.ts'
@@ -40,7 +40,8 @@ import { commandLine, type Command } from '../../provision/commands/shell.ts'
 import { readDataKeys, readMasterKeys } from '../../provision/commands/topic-keys.ts'
 import * as units from '../../provision/commands/units.ts'
 import * as users from '../../provision/commands/users.ts'
-import { HostError, type Held, type Host, type Output, type RunOptions } from '../../provision/ssh/host.ts'
+import { HostError } from '../../provision/ssh/host-errors.ts'
+import type { Held, Host, Output, RunOptions } from '../../provision/ssh/host.ts'
 import type { QuorumView } from '../../provision/on-host/quorum-view.ts'
 import {
   CERTIFICATE_FILES,

@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, statSync } from 'node:fs'
 import path from 'node:path'
 
 import { loadConfig } from '../../broker/config/config.ts'
-import { brokerIdsOf } from '../../broker/config/node-brokers.ts'
+import { brokerIdsOf } from '../../common/broker-ids.ts'
 import { configOf, settingsOfBrokers } from '../../broker/config/node-config.ts'
 import { tcp } from '../../broker/network/network.ts'
 import { BrokerServer } from '../../broker/server.ts'

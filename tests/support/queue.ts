@@ -3,7 +3,8 @@ import { randomUUID } from 'node:crypto'
 import { alterConfigs, type ConfigResource } from '../../client/admin/configs.ts'
 import { listShareGroupOffsets, type ShareGroupOffset } from '../../client/admin/share-groups.ts'
 import type { Cluster } from '../../client/cluster.ts'
-import { ShareConsumer, type ShareRecord } from '../../client/share/share-consumer.ts'
+import { ShareConsumer } from '../../client/share/share-consumer.ts'
+import type { ShareRecord } from '../../client/share/acquired.ts'
 import { waitUntil } from './wait-until.ts'
 
 export async function configure(

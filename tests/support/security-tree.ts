@@ -1,10 +1,10 @@
 /** ACLs, passwords and tokens in a quorum in memory, as one broker sees them. */
 import { ClusterMetadata } from '../../broker/metadata/cluster-metadata.ts'
-import { encodeConfigs } from '../../broker/metadata/keys.ts'
+import { encodeConfigs } from '../../broker/metadata/json-values.ts'
 import { aclKey, encodeAcls, encodeCredential } from '../../broker/metadata/security-keys.ts'
 import type { Acl } from '../../common/protocol/acl-codes.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
-import { credentialFrom } from '../../broker/security/credentials.ts'
+import { credentialFrom } from '../../common/security/scram.ts'
 import { MemoryQuorum } from './memory-quorum.ts'
 import { recordingLogger } from './recording-logger.ts'
 

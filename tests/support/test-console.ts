@@ -28,7 +28,7 @@ export interface TestConsoleOptions extends Pick<ConsoleOptions, 'clock' | 'more
 }
 
 /** A call has failed. Check it with `.rejects.toMatchObject({ code: 'invalid' })`. */
-export class CallFailure extends Error implements Failure {
+class CallFailure extends Error implements Failure {
   readonly code: Failure['code']
 
   constructor({ code, message }: Failure) {

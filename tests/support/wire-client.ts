@@ -24,7 +24,7 @@ import {
   saltPassword,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-} from '../../broker/security/credentials.ts'
+} from '../../common/security/scram.ts'
 import { logIn } from '../../common/security/log-in.ts'
 import type { ClientSecurity } from './logins.ts'
 import { batchOfTexts } from './records.ts'

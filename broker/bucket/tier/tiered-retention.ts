@@ -5,7 +5,7 @@ import type { PartitionLog } from '../../storage/log/partition-log.ts'
 import { forkOf } from '../manifest-changes.ts'
 import { type BucketSegment, fileOffsetOf, type Manifest } from '../manifest.ts'
 import { hasSnapshot } from './start-from-bucket.ts'
-import type { TopicConfig } from '../../config/config.ts'
+import type { TopicConfig } from '../../config/topic-config.ts'
 
 /** The value of `local.retention.*` that stands for that of `retention.*`. */
 const AS_RETENTION = -2

@@ -12,7 +12,7 @@ import { type ErrorName, errorName, KafkaError } from '../../../common/protocol/
 import type { RequestToSend } from '../../../common/protocol/schema.ts'
 import type { Logger } from '../../../common/runtime/logger.ts'
 import type { BrokerChannels } from '../broker-channels.ts'
-import { partitionOfKey } from '../java-hash.ts'
+import { partitionOfKey } from '../../../common/protocol/java-hash.ts'
 import { TRANSACTIONS_TOPIC } from '../transaction-coordinator.ts'
 import { RequestBatches } from './request-batches.ts'
 import type { TopicPartition } from './requests.ts'

@@ -3,13 +3,14 @@
  * the value. It also has its synonyms: the values from all sources, strongest first.
  */
 import { BROKER_KEYS } from '../../config/broker-keys.ts'
-import type { Config, GivenSource, TopicConfig } from '../../config/config.ts'
+import type { Config, GivenSource } from '../../config/config.ts'
+import type { TopicConfig } from '../../config/topic-config.ts'
 import { GROUP_KEYS, type GroupKeyRow } from '../../config/group-keys.ts'
 import { type ConfigValue, formatValue, type KeyRow, type KeyType } from '../../config/key-row.ts'
 import { rowWithoutEffect } from '../../config/keys/kafka-without-effect.ts'
 import { rowOfSetting } from '../../config/listener-keys.ts'
 import { OWN_TOPIC_KEYS, TOPIC_KEYS, type TopicKey, type TopicKeyRow } from '../../config/topic-keys.ts'
-import type { Settings } from '../../metadata/alter-settings.ts'
+import type { Settings } from '../../metadata/readable-values.ts'
 
 /** The protocol's codes for sources of values. */
 const SOURCE = {

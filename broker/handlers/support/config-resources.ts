@@ -10,12 +10,8 @@ import { rowOfSetting } from '../../config/listener-keys.ts'
 import { checkTopicConfigs, checkTopicConfigsTogether } from '../../config/topic-config.ts'
 import { isTopicKey, TOPIC_KEYS } from '../../config/topic-keys.ts'
 import { masterIn } from '../../encryption/kept-setting.ts'
-import {
-  alterSettings,
-  checkSettingsCount,
-  type Settings,
-  settingsAt,
-} from '../../metadata/alter-settings.ts'
+import { alterSettings, checkSettingsCount, settingsAt } from '../../metadata/alter-settings.ts'
+import type { Settings } from '../../metadata/readable-values.ts'
 import { whyStillOptional } from '../../metadata/endpoints.ts'
 import { brokerConfigKey, groupConfigKey, topicConfigKey, topicKey } from '../../metadata/keys.ts'
 import type { Condition } from '../../metadata/store.ts'

@@ -33,7 +33,7 @@ export const FINALIZED_FEATURES = SUPPORTED_FEATURES.map(({ name, maxVersion }) 
  * Increase this number in a release that finalizes other levels. If brokers differ, clients use the levels that have
  * the highest epoch.
  */
-export const FEATURES_EPOCH = 2
+const FEATURES_EPOCH = 2
 
 type Brokers = Pick<MetadataImage, 'brokers'>
 

@@ -4,9 +4,10 @@
  */
 import { GUARD_KEY } from '../../../common/schemas-topic.ts'
 import type { BrokerKey } from '../../config/broker-keys.ts'
-import { Config, type TopicConfig } from '../../config/config.ts'
+import { Config } from '../../config/config.ts'
+import type { TopicConfig } from '../../config/topic-config.ts'
 import { OWN_TOPIC_KEYS } from '../../config/topic-keys.ts'
-import type { Settings } from '../../metadata/alter-settings.ts'
+import type { Settings } from '../../metadata/readable-values.ts'
 
 const NONE: Settings = new Map()
 const limit = (value: number): number => (value < 0 ? Infinity : value)

@@ -2,7 +2,7 @@
  * Decides who may open a listener to clients without TLS or a login. The right AlterConfigs is not enough, because quotas
  * need it too.
  */
-import type { Settings } from '../../metadata/alter-settings.ts'
+import type { Settings } from '../../metadata/readable-values.ts'
 import { hasAuthorizer, superUsersOf } from '../../security/authorizer.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { RequestContext } from '../context.ts'

@@ -1,6 +1,7 @@
 /** Apache Kafka's rules for the settings of a tiered topic (KIP-405, KIP-950). */
 import { KafkaError } from '../../../common/protocol/errors.ts'
-import type { Config, TopicConfig } from '../../config/config.ts'
+import type { Config } from '../../config/config.ts'
+import type { TopicConfig } from '../../config/topic-config.ts'
 import { isInternalTopic } from '../../metadata/topic-names.ts'
 
 type Settings = ReadonlyMap<string, string>

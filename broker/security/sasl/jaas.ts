@@ -2,8 +2,6 @@
 import { filledOptions, modulesInFile, parseJaas } from '../../../common/security/jaas.ts'
 import type { Config } from '../../config/config.ts'
 
-export * from '../../../common/security/jaas.ts'
-
 /** The options for PLAIN or SCRAM on a listener. If several modules have an option, the first counts. Throws a ConfigError. */
 export function jaasOptions(
   config: Config,

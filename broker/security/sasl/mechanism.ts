@@ -2,8 +2,6 @@
 import type { ConnectionInfo } from '../../../common/protocol/connection-info.ts'
 import type { Identity } from '../access.ts'
 
-export { escapeName, unescapeName } from '../../../common/security/scram.ts'
-
 /** The result of a login. */
 export interface Proof {
   readonly identity: Identity

@@ -30,8 +30,8 @@ import {
   LoginUnavailableError,
   type Proof,
   type Step,
-  unescapeName,
 } from './mechanism.ts'
+import { unescapeName } from '../../../common/security/scram.ts'
 
 /** Only asymmetric algorithms: with any other, the published key would be enough to sign. */
 const ALGORITHMS = [

@@ -10,7 +10,6 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import { QueueFullError } from '../../../common/runtime/queue.ts'
 import {
   credentialFrom,
-  credentialOf,
   isPassword,
   isProof,
   MIN_ITERATIONS,
@@ -19,7 +18,9 @@ import {
   type ScramCredential,
   type ScramMechanism,
   serverSignature,
-} from '../credentials.ts'
+  unescapeName,
+} from '../../../common/security/scram.ts'
+import { credentialOf } from '../credentials.ts'
 import type { LoginLimits } from '../login-limits.ts'
 import type { Tokens } from '../tokens.ts'
 import {
@@ -28,7 +29,6 @@ import {
   LoginUnavailableError,
   type Proof,
   type Step,
-  unescapeName,
 } from './mechanism.ts'
 
 const MAX_MESSAGE_BYTES = 4096

@@ -139,11 +139,6 @@ export async function applyRetention(
   return removed
 }
 
-/** @deprecated Retention does not wait for the backup: see PartitionLog.keepSegmentsFrom(). */
-export async function afterUpload(_log: PartitionLog, find: () => Removal[]): Promise<Removal[]> {
-  return whenInMemory(find)
-}
-
 export function retainedLog(log: PartitionLog): RetainedLog {
   const { logStartOffset, logEndOffset, highWatermark, missing } = log
   return { segments: log.segments(), logStartOffset, logEndOffset, highWatermark, missing }

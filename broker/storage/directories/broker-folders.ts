@@ -1,5 +1,6 @@
 /** Finds the extra brokers of a node that have partitions, whatever `broker.processes` says now. */
-import { brokerOfFolder, isBrokerOf } from '../../config/node-brokers.ts'
+import { brokerOfFolder } from '../../config/node-brokers.ts'
+import { isBrokerOf } from '../../../common/broker-ids.ts'
 import { disuseOf, parsePartitionDirectory } from '../file-names.ts'
 import { nodeFiles } from '../files.ts'
 import { CANARY_TOPIC } from '../../../common/canary.ts'

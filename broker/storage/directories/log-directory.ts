@@ -34,7 +34,7 @@ export const RECOVERY_POINTS = 'recovery-point-offset-checkpoint'
 export const START_OFFSETS = 'log-start-offset-checkpoint'
 export const HIGH_WATERMARKS = 'replication-offset-checkpoint'
 export const COMPACTION_ENDS = 'cleaner-offset-checkpoint'
-export const PARTITIONS = 'partition-checkpoint'
+const PARTITIONS = 'partition-checkpoint'
 /** Apache Kafka's metadata log. Its directory is named like that of a partition, but it holds none. */
 const FOREIGN = new Set(['__cluster_metadata-0'])
 /** A container keeps the data of its etcd member here, because the log directory may be its only volume. */

@@ -3,12 +3,11 @@ import {
   alterPasswords,
   describeUsers,
   MECHANISMS,
-  MAX_ITERATIONS,
-  MIN_ITERATIONS,
   type PasswordChange,
   salted,
   type SaltedPassword,
 } from '../../../client/admin/users.ts'
+import { MAX_ITERATIONS, MIN_ITERATIONS } from '../../../common/security/scram.ts'
 import { ToolError } from '../../failures.ts'
 import type { Call } from './call.ts'
 import type { Changes } from './changes.ts'

@@ -1,7 +1,7 @@
 /** Turns records into what kafka-console-consumer prints. */
 import { isUtf8 } from 'node:buffer'
 
-import type { ConsumedRecord } from '../../../client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../../client/consumer/partition-reader.ts'
 import type { ClientProperties } from '../../../client/properties.ts'
 import type { ShareRecord } from '../../../client/share/acquired.ts'
 import { wantsJson } from '../../connect.ts'

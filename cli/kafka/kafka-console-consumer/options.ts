@@ -1,5 +1,5 @@
 /** The command line of kafka-console-consumer, and what it asks for. */
-import type { Place } from '../../../client/consumer/consumer.ts'
+import type { Place } from '../../../client/consumer/partition-reader.ts'
 import type { ClientProperties } from '../../../client/properties.ts'
 import {
   clientProperties,

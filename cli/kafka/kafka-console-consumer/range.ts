@@ -2,7 +2,8 @@
 import { partitionName } from '../../../client/admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../../client/admin/offsets.ts'
 import type { Cluster, TopicPartition } from '../../../client/cluster.ts'
-import { type ConsumedRecord, Consumer } from '../../../client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../../client/consumer/partition-reader.ts'
+import { Consumer } from '../../../client/consumer/consumer.ts'
 
 type Offsets = Map<string, number>
 

@@ -1,5 +1,5 @@
 /** Turns keys and values with a schema into JSON. */
-import type { ConsumedRecord } from '../../../client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../../client/consumer/partition-reader.ts'
 import type { Codec } from '../../../schemas/formats/format.ts'
 import type { SchemaRegistry } from '../../../schemas/serdes/registry-client.ts'
 import { Warnings } from '../../../schemas/serdes/warnings.ts'

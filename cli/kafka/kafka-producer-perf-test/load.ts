@@ -1,5 +1,6 @@
 /** Sends the records of a perf test, and measures them. */
-import type { DeliveryCallback, Producer } from '../../../client/producer/producer.ts'
+import type { DeliveryCallback } from '../../../client/producer/record.ts'
+import type { Producer } from '../../../client/producer/producer.ts'
 import { Throttle } from '../../throttle.ts'
 import type { Payloads } from './payloads.ts'
 import { progressLine, type Result, Tally } from './tally.ts'

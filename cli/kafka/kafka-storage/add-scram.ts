@@ -2,10 +2,10 @@
 import {
   isScramMechanism,
   MAX_ITERATIONS,
-  MAX_NAME_BYTES,
   MIN_ITERATIONS,
   SCRAM_MECHANISMS,
-} from '../../../broker/metadata/security-keys.ts'
+} from '../../../common/security/scram.ts'
+import { MAX_NAME_BYTES } from '../../../broker/metadata/security-keys.ts'
 import type { FirstPassword } from '../../../broker/security/first-users.ts'
 import { Refusal } from './refusal.ts'
 

@@ -14,7 +14,8 @@ import {
 import { unwrap } from '../../../schemas/formats/avro/unions.ts'
 import { type Json, JsonNumber } from '../../../schemas/formats/exact-json.ts'
 import { type Fields, LOGICAL, type PrimitiveType, type Schema, type Value } from '../../plugin/data.ts'
-import { decimalSchema, decimalText, scaleOf } from '../decimal.ts'
+import { decimalSchema, scaleOf } from '../decimal.ts'
+import { decimalText } from '../../../schemas/formats/decimal.ts'
 import { shortestFloat } from '../value-text.ts'
 import { setField, TIME_SCHEMAS } from '../values.ts'
 import {

@@ -1,7 +1,8 @@
 /** Finds a converter's registry and its login. The worker's keys and the task's login count only for the worker's own registry. */
 import { ClientProperties, clusterOptionsOf } from '../../../client/properties.ts'
 import { ConfigError } from '../../../common/properties/config-error.ts'
-import { registryOptionsOf, SchemaRegistry } from '../../../schemas/serdes/registry-client.ts'
+import { registryOptionsOf } from '../../../schemas/serdes/registry-properties.ts'
+import { SchemaRegistry } from '../../../schemas/serdes/registry-client.ts'
 import type { ConverterContext } from '../../plugin/plugins.ts'
 import type { Properties } from '../../plugin/settings.ts'
 import { noRegistry } from './urls.ts'

@@ -10,7 +10,7 @@ export const UNNAMED = 'ConnectDefault'
 /** A struct whose name begins so stands for a oneof. */
 export const UNION = 'io.confluent.connect.protobuf.Union'
 /** The parameter with a field's number. */
-export const TAG = 'io.confluent.connect.protobuf.Tag'
+const TAG = 'io.confluent.connect.protobuf.Tag'
 /** In a field's options, this stands before each parameter of its Connect schema. */
 export const PARAMETER = 'connect.parameters.'
 

@@ -1,7 +1,8 @@
 /** Turns Connect's values into the values of a message. That message is the connector's own, or one that somebody else has registered. */
 import { layoutOf, type Slot } from '../../../schemas/formats/protobuf/layout.ts'
 import { type Field, type Fields, LOGICAL, type Schema, type Value } from '../../plugin/data.ts'
-import { scaledText, scaleOf, unscaledOf } from '../decimal.ts'
+import { scaledText, unscaledOf } from '../../../schemas/formats/decimal.ts'
+import { scaleOf } from '../decimal.ts'
 import { entriesOf, fieldOf, isFields, isList, isMap, mismatch, setField } from '../values.ts'
 import type { ProtobufOptions } from './converters.ts'
 import {

@@ -1,10 +1,7 @@
 /** Turns keys and values with a schema into JSON, for one job. A registry that is away does not stop the job: the bytes stay as they are. */
 import { type Codec, DataError, SchemaError, type SchemaType } from '../../../schemas/formats/format.ts'
-import {
-  RegistryAwayError,
-  RegistryError,
-  type SchemaRegistry,
-} from '../../../schemas/serdes/registry-client.ts'
+import { RegistryAwayError, RegistryError } from '../../../schemas/serdes/errors.ts'
+import type { SchemaRegistry } from '../../../schemas/serdes/registry-client.ts'
 import { HEADER_BYTES, schemaIdOf, WriterSchemas } from '../../../schemas/serdes/wire.ts'
 import type { Batch, RawHit } from './batches.ts'
 

@@ -9,8 +9,6 @@ import type { Range } from './ranges.ts'
 import { Source } from './source.ts'
 import { Walk } from './walk.ts'
 
-export { sizeOf } from './ranges.ts'
-
 export interface ScanOptions {
   readonly selection: Selection
   readonly matches: Matcher

@@ -1,12 +1,13 @@
 /** The jobs that ask the schema registry. They run in the reader process, because a schema is as foreign as a record. */
 import { DataError, type Schema, SchemaError } from '../../../schemas/formats/format.ts'
-import { hasCode, NO_SUCH_SUBJECT, NO_SUCH_VERSION } from '../../../schemas/serdes/errors.ts'
 import {
+  hasCode,
+  NO_SUCH_SUBJECT,
+  NO_SUCH_VERSION,
   RegistryAwayError,
   RegistryError,
-  type SchemaRegistry,
-  type SubjectVersion,
-} from '../../../schemas/serdes/registry-client.ts'
+} from '../../../schemas/serdes/errors.ts'
+import type { SchemaRegistry, SubjectVersion } from '../../../schemas/serdes/registry-client.ts'
 import { fetchSchema, HEADER_BYTES, parseWithReferences, withSchemaId } from '../../../schemas/serdes/wire.ts'
 import type { WithSchema } from '../../api/messages.ts'
 import type {

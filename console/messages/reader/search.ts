@@ -4,8 +4,8 @@ import { MAX_HITS, type Rest, type Search, type SearchItem } from '../../api/mes
 import { bufferOf } from '../bytes.ts'
 import type { Session } from './fetch.ts'
 import { matcherOf } from './filter.ts'
-import { planOf } from './ranges.ts'
-import { Scan, sizeOf } from './scan.ts'
+import { planOf, sizeOf } from './ranges.ts'
+import { Scan } from './scan.ts'
 
 const ITEM_MS = 250
 

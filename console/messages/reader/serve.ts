@@ -1,5 +1,6 @@
 /** Carries out the console's orders. Each job has its own client, which is logged in as the visitor. */
-import { Cluster, type ClusterOptions } from '../../../client/cluster.ts'
+import { Cluster } from '../../../client/cluster.ts'
+import type { ClusterOptions } from '../../../client/cluster-options.ts'
 import { ClientProperties, clusterOptionsOf } from '../../../client/properties.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { BearerLogin } from '../../../common/security/log-in.ts'

@@ -9,8 +9,8 @@ import { MAX_TAIL_RATE, type Rest, type Selection, type Tail, type TailItem } fr
 import { MiB } from '../jobs.ts'
 import { checkRead, type Session } from './fetch.ts'
 import { matcherOf } from './filter.ts'
-import { madeAgain, type Plan, planOf } from './ranges.ts'
-import { Scan, sizeOf } from './scan.ts'
+import { madeAgain, type Plan, planOf, sizeOf } from './ranges.ts'
+import { Scan } from './scan.ts'
 
 const PAUSE_MS = 500
 const ROUND_MS = 2000

@@ -1,8 +1,6 @@
 /** Numbers, sizes, durations and times as text. A value that is not known is a dash. */
 import { formatBytes, timeOf } from '../../../common/units.ts'
 
-export { UNIT_MS } from '../../../common/units.ts'
-
 export type Known = number | null | undefined
 export type Zone = 'local' | 'utc'
 

@@ -13,7 +13,7 @@ export const SEVERITY_TONES = {
 
 const MOST_LINKS = 8
 
-export function keyOf({ kind, node, about }: Finding): string {
+function keyOf({ kind, node, about }: Finding): string {
   return JSON.stringify([kind, node, about])
 }
 
@@ -117,6 +117,3 @@ export function Findings({ findings }: { findings: readonly Finding[] }) {
     </>
   )
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { FixSteps as Cure }

@@ -1,9 +1,8 @@
 import { Metadata } from '../common/protocol/apis/metadata.js';
 import type { AnyApi, DecodedResponse } from '../common/protocol/schema.js';
 import { type Address } from './address.js';
-import { type ClusterOptions, type ClusterSettings, type GivenClusterOptions } from './cluster-options.js';
+import { type ClusterSettings, type GivenClusterOptions } from './cluster-options.js';
 import { type Body, Connection, type RequestOptions } from './connection.js';
-export type { ClusterOptions };
 export interface TopicPartition {
     readonly topic: string;
     readonly partition: number;
@@ -66,3 +65,4 @@ export declare class Cluster {
 }
 /** Other clients take their addresses among the options, so people leave the cluster out. */
 export declare function checkCluster(cluster: Cluster, call: string): void;
+export {};

@@ -1,5 +1,5 @@
 import type { Environment } from '../common/properties/config-providers.js';
-import type { ClusterOptions } from './cluster.js';
+import type { ClusterOptions } from './cluster-options.js';
 export declare class ClientProperties {
     #private;
     /** Takes an object, or pairs of key and value. Of two pairs with the same key, the later one counts. */

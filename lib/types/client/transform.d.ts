@@ -1,8 +1,8 @@
 import { type Cluster } from './cluster.js';
-import { type ConsumerOptions } from './consumer/consumer.js';
+import type { ConsumerOptions } from './consumer/options.js';
 import { type ConsumedRecord } from './consumer/partition-reader.js';
 import type { TopicPattern } from './consumer/topic-watch.js';
-import { type ProducerOptions } from './producer/producer.js';
+import type { ProducerOptions } from './producer/options.js';
 import { type ProducerRecord } from './producer/record.js';
 import { type StopOptions } from './stop-signal.js';
 export interface TransformOptions extends StopOptions {

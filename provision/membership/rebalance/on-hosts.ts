@@ -11,7 +11,7 @@ import { nodesMeant, settingsOf, whileLocked, type HostsTarget } from '../../hos
 import type { Node } from '../../hosts/node.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
 import { processesOf } from '../../plan/plan.ts'
-import { startedSettings, unitState } from '../../steps/units.ts'
+import { startedSettings, unitState } from '../../steps/unit-states.ts'
 import type { Preview } from './preview.ts'
 import { previewRebalance, rebalance } from './rebalance.ts'
 import type { Rebalanced, RebalanceOptions, RebalanceRequest } from './rebalance.ts'

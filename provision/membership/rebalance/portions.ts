@@ -1,5 +1,5 @@
 /** Divides a plan into the portions that move at the same time, and computes their rates and their duration. Pure functions. */
-import type { Move } from '../assignment.ts'
+import type { Move } from '../../../common/replica-moves.ts'
 import { AT_ONCE } from '../move-replicas.ts'
 import { sharedRate, type BrokerRates } from '../throttle.ts'
 import { arrivals, sumOf, Sums, type Shift } from './layout.ts'

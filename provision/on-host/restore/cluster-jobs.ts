@@ -15,13 +15,8 @@ import {
 } from '../../../broker/bucket/restore/survey.ts'
 import type { PlaceableBroker } from '../../../broker/metadata/assignment.ts'
 import { ImageFold } from '../../../broker/metadata/image-fold.ts'
-import {
-  brokerKey,
-  decodeConfigs,
-  encodeConfigs,
-  topicConfigKey,
-  topicKey,
-} from '../../../broker/metadata/keys.ts'
+import { brokerKey, topicConfigKey, topicKey } from '../../../broker/metadata/keys.ts'
+import { decodeConfigs, encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import type { KeyValue } from '../../../broker/metadata/snapshot.ts'
 import { MAX_OPERATIONS } from '../../../broker/metadata/store.ts'
 import { LATEST, listOffsets } from '../../../client/admin/offsets.ts'

@@ -11,7 +11,8 @@ import type { LogEnds } from '../../../broker/bucket/restore/group-offsets.ts'
 import { LostSegmentError } from '../../../broker/bucket/object-reader.ts'
 import { DOWNLOADS_AT_ONCE } from '../../../broker/bucket/restore/survey.ts'
 import type { Config } from '../../../broker/config/config.ts'
-import { brokerIdsOf, brokerOfFolder, directoryOfBroker } from '../../../broker/config/node-brokers.ts'
+import { brokerIdsOf } from '../../../common/broker-ids.ts'
+import { brokerOfFolder, directoryOfBroker } from '../../../broker/config/node-brokers.ts'
 import { processesOf } from '../../../broker/config/node-config.ts'
 import type { PlaceableBroker } from '../../../broker/metadata/assignment.ts'
 import { KEPT_METADATA } from '../../../broker/metadata/kept-metadata.ts'
@@ -32,7 +33,7 @@ import {
   STAGING_FOLDER,
   stagingFolders,
 } from '../../../broker/storage/directories/staged-logs.ts'
-import { formatBytes } from '../../../broker/storage/disk-space.ts'
+import { formatBytes } from '../../../common/units.ts'
 import {
   disuseOf,
   parsePartitionDirectory,
@@ -41,7 +42,7 @@ import {
 import { nodeFiles as files, replaceFile } from '../../../broker/storage/files.ts'
 import { atOnce } from '../../../common/runtime/at-once.ts'
 import { lockFile } from '../../../common/runtime/file-lock.ts'
-import { PROBE_TOPIC_PREFIX } from '../cluster-probe.ts'
+import { PROBE_TOPIC_PREFIX } from '../../../common/canary.ts'
 import type { JobContext } from './context.ts'
 import { type Copies, copierFor, downloadCopy } from './copies.ts'
 import { lackedRecords, logsHere } from './logs-here.ts'

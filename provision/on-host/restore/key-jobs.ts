@@ -3,7 +3,7 @@ import { secretOfCopy } from '../../../broker/bucket/restore/batch-copier.ts'
 import { encodeWrappedKey } from '../../../broker/encryption/wrapped-key.ts'
 import type { JobContext } from './context.ts'
 import { masterKeysOf, type TopicKeys } from './copies.ts'
-import { isKeyFile } from '../../../broker/encryption/key-file.ts'
+import { isKeyFile } from '../../../broker/config/keys/broker-encryption.ts'
 
 /** Unwraps one data key for each version of a master key. Resolves to a line for each topic that the brokers could not read. */
 export async function tryKeys(

@@ -14,7 +14,7 @@ import { isAsWritten } from '../../../broker/bucket/segment-reading.ts'
 import { Segment } from '../../../broker/storage/segment/segment.ts'
 import { BATCH_HEADER_BYTES, BatchView } from '../../../common/protocol/record-batch.ts'
 import { atOnce } from '../../../common/runtime/at-once.ts'
-import { PROBE_TOPIC_PREFIX } from '../cluster-probe.ts'
+import { PROBE_TOPIC_PREFIX } from '../../../common/canary.ts'
 import { readPartitionMetadata } from '../../../broker/storage/directories/partition-metadata.ts'
 import { TIERED_START_FILE } from '../../../broker/storage/log/tiered-start.ts'
 

@@ -1,6 +1,6 @@
 /** The drill: says whether a restore would work with only the bucket and this person's age key. It writes nothing. */
 import { isTiered } from '../../../broker/bucket/manifest.ts'
-import { formatBytes } from '../../../broker/storage/disk-space.ts'
+import { formatBytes } from '../../../common/units.ts'
 import { EXIT_CODES, type Outcome } from '../../operator/outcome.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
 import { type Behind, behindOf, behindText } from './catch-up.ts'

@@ -3,8 +3,9 @@ import { METADATA_KEY, SECRETS_KEY } from '../../../broker/bucket/layout.ts'
 import type { RestorePoint } from '../../../broker/bucket/points/restore-point.ts'
 import { largerOwnId } from '../../../common/mirror.ts'
 import type { StoredTopic } from '../../../broker/bucket/restore/survey.ts'
-import { isKeyFile } from '../../../broker/encryption/key-file.ts'
+import { isKeyFile } from '../../../broker/config/keys/broker-encryption.ts'
 import type { PlaceableBroker } from '../../../broker/metadata/assignment.ts'
+import { decodeConfigs } from '../../../broker/metadata/json-values.ts'
 import * as keys from '../../../broker/metadata/keys.ts'
 import { EPOCH_MARGIN, PRODUCER_ID_MARGIN } from '../../../broker/metadata/margins.ts'
 import type { KeyValue } from '../../../broker/metadata/snapshot.ts'
@@ -174,7 +175,7 @@ function fromSnapshot(name: string, known: Known, stored: StoredTopic, takenMs: 
   const fromManifests = plannedFrom({ ...stored, name })
   const assignment = settledAssignment(known.topics.get(name)!)
   const text = known.topicConfigs.get(name)
-  const configs = text === undefined ? new Map<string, string>() : readable(text, keys.decodeConfigs)
+  const configs = text === undefined ? new Map<string, string>() : readable(text, decodeConfigs)
   const isLater = configs !== undefined && takenMs >= stored.updatedMs
   return {
     ...fromManifests,

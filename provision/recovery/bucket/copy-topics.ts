@@ -296,6 +296,3 @@ async function create(
       'See npm run provision -- doctor, and run this again for these topics. The downloads are kept',
   )
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type CopyRequest as CopyWish }

@@ -1,5 +1,5 @@
 /** Fits a restored topic into a cluster that runs. */
-import { nodeOfBroker } from '../../../broker/config/node-brokers.ts'
+import { nodeOfBroker } from '../../../common/broker-ids.ts'
 import { checkNewTopicName, isInternalTopic } from '../../../broker/metadata/topic-names.ts'
 import type { KafkaError } from '../../../common/protocol/errors.ts'
 import type { LiveCluster } from '../../on-host/restore/cluster-jobs.ts'

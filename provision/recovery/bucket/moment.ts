@@ -129,6 +129,3 @@ export function refuseOldPoint(moment: Moment, topics: readonly PlannedTopic[]):
     ].join('\n'),
   )
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type MomentRequest as MomentWish }

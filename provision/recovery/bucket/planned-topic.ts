@@ -6,10 +6,11 @@ import type { TopicDescription } from '../../../broker/bucket/manifest.ts'
 import type { StoredTopic } from '../../../broker/bucket/restore/survey.ts'
 import { encodeWrappedKey, type WrappedKey } from '../../../broker/encryption/wrapped-key.ts'
 import { assignReplicas, type PlaceableBroker } from '../../../broker/metadata/assignment.ts'
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import * as keys from '../../../broker/metadata/keys.ts'
 import type { KeyValue } from '../../../broker/metadata/snapshot.ts'
 import { latestOf, wrappedKeyIn } from '../../cluster/topic-keys.ts'
-import { PROBE_TOPIC_PREFIX } from '../../on-host/cluster-probe.ts'
+import { PROBE_TOPIC_PREFIX } from '../../../common/canary.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
 import type { TopicKeys } from '../../on-host/restore/copies.ts'
 import type { NamedSettings } from '../known-topics.ts'
@@ -132,7 +133,7 @@ export function entriesOf(topic: PlacedTopic): KeyValue[] {
       keys.encodePartitionState({ leader: -1, leaderEpoch, isr: assignment[partition]! }, 0),
     ]),
     ...dataKeysOf(topic).map((key): KeyValue => [keys.dataKeyKey(name, id, key.id), encodeWrappedKey(key)]),
-    [keys.topicConfigKey(name), keys.encodeConfigs(new Map(Object.entries(configs)))],
+    [keys.topicConfigKey(name), encodeConfigs(new Map(Object.entries(configs)))],
     [keys.topicKey(name), keys.encodeTopic({ id, assignment })],
   ]
 }

@@ -2,7 +2,7 @@
 import type { OpenTransaction } from '../../../broker/bucket/restore/download.ts'
 import type { LoweredOffset } from '../../../broker/bucket/restore/group-offsets.ts'
 import type { StoredTopic } from '../../../broker/bucket/restore/survey.ts'
-import { formatBytes } from '../../../broker/storage/disk-space.ts'
+import { formatBytes } from '../../../common/units.ts'
 import { ageText, counted } from '../../../diagnosis/words.ts'
 import { isChangelog } from '../../../mirror/application-topics.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'

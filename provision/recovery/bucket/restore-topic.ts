@@ -328,6 +328,3 @@ function groupsText({ groups, left }: GroupsBack, name: string): string {
     section('These groups refuse their offsets. Stop their consumers, and run this again', lines(false)),
   )
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type RestoreRequest as TopicWish }

@@ -2,7 +2,7 @@
  * Keeps the settings of restored topics as safe as they were. The new brokers may have other defaults, and the bucket follows
  * their retention. So a shorter one would delete the last copy of records. All is pure.
  */
-import type { TopicConfig } from '../../../broker/config/config.ts'
+import type { TopicConfig } from '../../../broker/config/topic-config.ts'
 import type { ClusterFile } from '../../cluster-file/cluster-file.ts'
 import {
   configOf,
@@ -134,6 +134,3 @@ export function mapOf(settings: Readonly<Record<string, string | number | boolea
 export function merged(all: readonly (Settings | undefined)[]): Settings {
   return new Map(all.flatMap((settings) => [...(settings ?? [])]))
 }
-
-/** @deprecated The name up to 0.5.0. */
-export { type RestoreContext as Surroundings }

@@ -1,5 +1,5 @@
 /** The machines on which a restore works: hosts, or this machine. The other files of this folder serve both. */
-import { formatBytes } from '../../../broker/storage/disk-space.ts'
+import { formatBytes } from '../../../common/units.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
 import type { Ask } from '../../on-host/restore/jobs.ts'
 import { type Progress, tellNowAndThen } from '../../operator/progress.ts'

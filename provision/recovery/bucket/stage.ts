@@ -1,7 +1,7 @@
 /** Has the nodes download all replicas of some topics, whose manifests are taken. */
 import type { Depth } from '../../../broker/bucket/restore/survey.ts'
-import { nodeOfBroker } from '../../../broker/config/node-brokers.ts'
-import { formatBytes } from '../../../broker/storage/disk-space.ts'
+import { nodeOfBroker } from '../../../common/broker-ids.ts'
+import { formatBytes } from '../../../common/units.ts'
 import type { Repairs } from '../../on-host/restore/bucket-jobs.ts'
 import type { Order, Replica } from '../../on-host/restore/disk-jobs.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'

@@ -31,7 +31,7 @@ const ADDED_WORDS = new Set(['namespace', 'descending', 'ignore'])
 
 export const avro: Format = { parse: (text, references) => new AvroSchema(text, references) }
 
-export class AvroSchema implements Schema {
+class AvroSchema implements Schema {
   readonly type = 'AVRO'
   readonly root: Type
   readonly #imported: ReadonlySet<string>

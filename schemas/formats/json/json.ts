@@ -19,7 +19,7 @@ import type { Node } from './model.ts'
 import { parseSchema } from './parse.ts'
 import { Sameness } from './sameness.ts'
 
-export class JsonSchema implements Schema {
+class JsonSchema implements Schema {
   readonly type = 'JSON'
   /** The schema as it was written. */
   readonly json: Json

@@ -1,5 +1,5 @@
 import { loadConfig } from '../../../broker/config/config.ts'
-import { nodeOfBroker } from '../../../broker/config/node-brokers.ts'
+import { nodeOfBroker } from '../../../common/broker-ids.ts'
 import { configOf, processesOf, settingsOfBrokers } from '../../../broker/config/node-config.ts'
 
 const load = (settings: Readonly<Record<string, string>>) =>

@@ -1,4 +1,4 @@
-import { javaHash, partitionOfKey } from '../../../broker/coordinator/java-hash.ts'
+import { javaHash, partitionOfKey } from '../../../common/protocol/java-hash.ts'
 
 /** The results of Java's String.hashCode(). */
 test.each([

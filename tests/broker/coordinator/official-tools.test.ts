@@ -1,7 +1,7 @@
 /** Apache Kafka's console consumer as a group member, and Apache Kafka's tools as readers of `__consumer_offsets`. */
 import path from 'node:path'
 import { jest } from '@jest/globals'
-import { partitionOfKey } from '../../../broker/coordinator/java-hash.ts'
+import { partitionOfKey } from '../../../common/protocol/java-hash.ts'
 import { kafkaTools } from '../../setup/kafka-tools.ts'
 import { runKafkaTool } from '../../support/kafka-tools-runner.ts'
 import { describeWith } from '../../support/requires.ts'

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { loadConfig } from '../../../broker/config/config.ts'
-import { signed } from '../../../broker/encryption/aws-kms.ts'
+import { signed } from '../../../common/security/aws.ts'
 import { MasterKeyLostError } from '../../../broker/encryption/master-key.ts'
 import { MasterKeys } from '../../../broker/encryption/master-keys.ts'
 import type { WrappedKey } from '../../../broker/encryption/wrapped-key.ts'

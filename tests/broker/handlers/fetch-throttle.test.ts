@@ -1,6 +1,7 @@
 /** What followers and consumers get from a leader whose replication is throttled (KIP-73). */
 import { fetch } from '../../../broker/handlers/fetch.ts'
-import { encodeConfigs, topicConfigKey } from '../../../broker/metadata/keys.ts'
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
+import { topicConfigKey } from '../../../broker/metadata/keys.ts'
 import { ReplicationThrottle } from '../../../broker/replication/replication-throttle.ts'
 import { registerFakes } from '../../support/fake-brokers.ts'
 import { askedPartition, fetchRequest } from '../../support/fetch-request.ts'

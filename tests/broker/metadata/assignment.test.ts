@@ -1,4 +1,4 @@
-import { brokerIdsOf } from '../../../broker/config/node-brokers.ts'
+import { brokerIdsOf } from '../../../common/broker-ids.ts'
 import { assignReplicas } from '../../../broker/metadata/assignment.ts'
 import * as fc from '../../support/fast-check.ts'
 

@@ -6,11 +6,11 @@ import type { Entry } from '../../../broker/metadata/store.ts'
 import { ImageFold } from '../../../broker/metadata/image-fold.ts'
 import {
   encodeClusterId,
-  encodeConfigs,
   encodeController,
   encodePartitionState,
   encodeTopic,
 } from '../../../broker/metadata/keys.ts'
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import { encodeAcls } from '../../../broker/metadata/security-keys.ts'
 import { decodeSnapshot } from '../../../broker/metadata/snapshot.ts'
 import { silentLogger } from '../../../common/runtime/logger.ts'

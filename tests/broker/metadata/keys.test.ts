@@ -1,3 +1,4 @@
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import * as keys from '../../../broker/metadata/keys.ts'
 
 test("encodes and decodes values in the format of Kafka's ZooKeeper nodes", () => {
@@ -57,9 +58,7 @@ test("encodes and decodes values in the format of Kafka's ZooKeeper nodes", () =
   expect(keys.decodeBroker(keys.encodeBroker({ ...broker, logEnds }))).toEqual({ ...broker, logEnds })
   expect(keys.encodeController(2, 5)).toBe('{"version":1,"brokerid":2,"timestamp":"5"}')
   expect(keys.encodeClusterId('x')).toBe('{"version":"1","id":"x"}')
-  expect(keys.encodeConfigs(new Map([['retention.ms', '1']]))).toBe(
-    '{"version":1,"config":{"retention.ms":"1"}}',
-  )
+  expect(encodeConfigs(new Map([['retention.ms', '1']]))).toBe('{"version":1,"config":{"retention.ms":"1"}}')
   expect(keys.encodeProducerIdBlock({ brokerId: 1, first: 0, last: 999 })).toBe(
     '{"version":1,"broker":1,"block_start":"0","block_end":"999"}',
   )

@@ -4,6 +4,7 @@ import { loadConfig } from '../../../broker/config/config.ts'
 import { ClusterMetadata } from '../../../broker/metadata/cluster-metadata.ts'
 import { Controller } from '../../../broker/metadata/controller.ts'
 import { ImageFold } from '../../../broker/metadata/image-fold.ts'
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import * as keys from '../../../broker/metadata/keys.ts'
 import type { TreeChange } from '../../../broker/metadata/store.ts'
 import { systemClock } from '../../../common/runtime/clock.ts'
@@ -22,7 +23,7 @@ test('a deletion has a step for each partition, and only the last step shows any
   const state = keys.encodePartitionState({ leader: 1, leaderEpoch: 0, isr: [1] }, 1)
   const settingsKey = '/config/topics/big'
   const all = [
-    written(settingsKey, keys.encodeConfigs(new Map())),
+    written(settingsKey, encodeConfigs(new Map())),
     written(keys.topicKey('big'), keys.encodeTopic({ id: 'id', assignment })),
     ...assignment.map((_, index) => written(keys.partitionStateKey('big', index), state)),
   ]

@@ -3,6 +3,7 @@ import { alterSettings } from '../../../broker/metadata/alter-settings.ts'
 import { ClusterMetadata } from '../../../broker/metadata/cluster-metadata.ts'
 import { Controller } from '../../../broker/metadata/controller.ts'
 import type { ImageDelta, PartitionImage } from '../../../broker/metadata/image.ts'
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import * as keys from '../../../broker/metadata/keys.ts'
 import type { Change } from '../../../broker/metadata/store.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
@@ -160,7 +161,7 @@ describe('settings', () => {
 
   test('of brokers, groups and clients also stay in force', async () => {
     const [cluster, group, quota] = [keys.brokerConfigKey(''), keys.groupConfigKey('g'), '/config/clients/c']
-    const config = (key: string, value: string): string => keys.encodeConfigs(new Map([[key, value]]))
+    const config = (key: string, value: string): string => encodeConfigs(new Map([[key, value]]))
     await write({ key: cluster, value: config('log.retention.ms', '-1') })
     await write({ key: group, value: config('consumer.session.timeout.ms', '9000') })
     await write({ key: quota, value: config('producer_byte_rate', '100') })

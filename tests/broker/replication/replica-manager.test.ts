@@ -2,8 +2,8 @@ import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSyn
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import {
-  encodeConfigs,
   encodePartitionState,
   encodeTopic,
   partitionStateKey,

@@ -6,7 +6,7 @@ import {
   isProof,
   saltPassword,
   serverSignature,
-} from '../../../broker/security/credentials.ts'
+} from '../../../common/security/scram.ts'
 
 const MECHANISM = 'SCRAM-SHA-256'
 const SALT = 'W22ZaJ0SNY7soEsUEjb6gQ=='

@@ -3,7 +3,7 @@ import { Metadata } from '../../../common/protocol/apis/metadata.ts'
 import { SaslAuthenticate } from '../../../common/protocol/apis/sasl-authenticate.ts'
 import { SaslHandshake } from '../../../common/protocol/apis/sasl-handshake.ts'
 import { ROUTES } from '../../../broker/handlers/registry.ts'
-import { clientProof, saltPassword } from '../../../broker/security/credentials.ts'
+import { clientProof, saltPassword } from '../../../common/security/scram.ts'
 import { type ClientLogin, logIn, runMechanism } from '../../../common/security/log-in.ts'
 import {
   ALICE,

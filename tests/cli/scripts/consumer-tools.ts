@@ -12,7 +12,8 @@ import {
 import type { Encodable, Fields, Message } from '../../../common/protocol/schema.ts'
 import { ByteWriter } from '../../../common/protocol/writer.ts'
 import { createTopics } from '../../../client/admin/topic-changes.ts'
-import { Producer, type ProducerRecord } from '../../../client/producer/producer.ts'
+import { Producer } from '../../../client/producer/producer.ts'
+import type { ProducerRecord } from '../../../client/producer/record.ts'
 import type { Scene, Script } from '../harness/script.ts'
 
 const CONSOLE = 'kafka-console-consumer --bootstrap-server $BOOTSTRAP'

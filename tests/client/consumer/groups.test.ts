@@ -1,5 +1,5 @@
 import { createPartitions } from '../../../client/admin/topic-changes.ts'
-import type { ConsumerOptions } from '../../../client/consumer/consumer.ts'
+import type { ConsumerOptions } from '../../../client/consumer/options.ts'
 import { cooperativeStickyAssignor, roundRobinAssignor } from '../../../client/consumer/group/assignors.ts'
 import { CommitFailedError } from '../../../client/consumer/group/offsets.ts'
 import { Producer } from '../../../client/producer/producer.ts'

@@ -1,5 +1,5 @@
 /** Our consumer in one group with librdkafka's or Java's. Each of them leads the group for a while. */
-import type { ConsumerOptions } from '../../../client/consumer/consumer.ts'
+import type { ConsumerOptions } from '../../../client/consumer/options.ts'
 import {
   cooperativeStickyAssignor,
   rangeAssignor,

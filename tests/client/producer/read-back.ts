@@ -1,7 +1,8 @@
 /** Reads what producers have written. */
 import { LATEST, listOffsets } from '../../../client/admin/offsets.ts'
 import type { Cluster } from '../../../client/cluster.ts'
-import { type ConsumedRecord, Consumer } from '../../../client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../../client/consumer/partition-reader.ts'
+import { Consumer } from '../../../client/consumer/consumer.ts'
 import { checked } from '../../../client/errors.ts'
 
 /** The records of a topic up to its present end, partition after partition. Aborted and open transactions are left out. */

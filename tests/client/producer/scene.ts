@@ -5,8 +5,10 @@
 import process from 'node:process'
 
 import { createTopics, type NewTopic } from '../../../client/admin/topic-changes.ts'
-import { Cluster, type ClusterOptions } from '../../../client/cluster.ts'
-import { Producer, type ProducerOptions } from '../../../client/producer/producer.ts'
+import { Cluster } from '../../../client/cluster.ts'
+import type { ClusterOptions } from '../../../client/cluster-options.ts'
+import { Producer } from '../../../client/producer/producer.ts'
+import type { ProducerOptions } from '../../../client/producer/options.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { startKafkaServer } from '../../support/kafka-server.ts'
 import { startBroker } from '../../support/start-broker.ts'

@@ -1,6 +1,7 @@
 /** Transactions in both versions of the protocol, against a real broker. A proxy in between loses and refuses requests. */
 import { Consumer } from '../../../client/consumer/consumer.ts'
-import type { Producer, ProducerOptions } from '../../../client/producer/producer.ts'
+import type { Producer } from '../../../client/producer/producer.ts'
+import type { ProducerOptions } from '../../../client/producer/options.ts'
 import { EndTxn } from '../../../common/protocol/apis/end-txn.ts'
 import { randomFrom } from '../../support/seeded-random.ts'
 import { isSoak } from '../../support/soak.ts'

@@ -17,7 +17,7 @@ import { startCluster, type TestCluster } from '../../support/start-cluster.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
 /** Lets a group have locks of a second. */
-export const QUICK_SHARE_GROUPS = {
+const QUICK_SHARE_GROUPS = {
   'group.share.min.record.lock.duration.ms': '1000',
   'group.share.min.heartbeat.interval.ms': '100',
   'group.share.heartbeat.interval.ms': '200',

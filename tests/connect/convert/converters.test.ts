@@ -1,6 +1,7 @@
 import * as fc from '../../support/fast-check.ts'
 
-import { decimalBytes, decimalSchema, decimalText, scaledText } from '../../../connect/convert/decimal.ts'
+import { decimalBytes, decimalSchema } from '../../../connect/convert/decimal.ts'
+import { decimalText, scaledText } from '../../../schemas/formats/decimal.ts'
 import { jsonText, parseJson } from '../../../connect/convert/json-text.ts'
 import { shortestFloat } from '../../../connect/convert/value-text.ts'
 import { integerOf, TIME_SCHEMAS } from '../../../connect/convert/values.ts'

@@ -1,6 +1,6 @@
 /** The watch with the real snapshot, on real brokers. */
 import { systemClock } from '../../../common/runtime/clock.ts'
-import type { ClusterOptions } from '../../../client/cluster.ts'
+import type { ClusterOptions } from '../../../client/cluster-options.ts'
 import type { Context, Neighbours, Watch } from '../../../console/parts.ts'
 import { startSnapshots } from '../../../console/snapshot/start.ts'
 import { DEFAULTS } from '../../../console/settings-file.ts'

@@ -56,7 +56,7 @@ import * as transactions from './transaction-requests.ts'
 /** A topic that no user owns. */
 export const FOREIGN = 'foreign'
 /** Owns a delegation token, and never logs in. */
-export const TOKEN_OWNER = 'token-owner'
+const TOKEN_OWNER = 'token-owner'
 
 export function namesOf(user: string) {
   return {

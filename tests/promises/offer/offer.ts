@@ -6,8 +6,8 @@ import { BROKER_UNIT } from '../../../provision/commands/host-layout.ts'
 import { entryJson } from '../../../provision/watch/log-text.ts'
 import { PROBLEM_KINDS } from '../../../diagnosis/known-problems.ts'
 import { offeredScripts, offeredUnits, offeredVerbs } from './command-lines.ts'
-import { offeredImports, offeredLibrary } from './imports.ts'
 import { jsonFieldsOf } from './json-fields.ts'
+import { offeredLibrary } from './libraries.ts'
 import { offeredCommands } from './package.ts'
 import { offeredClusterFile, offeredSettings } from './settings.ts'
 import { withSources } from './sources.ts'
@@ -15,8 +15,7 @@ import { offeredTools } from './tools.ts'
 
 export type Offer = Awaited<ReturnType<typeof offerOfThis>>
 
-/** `importPaths` are the paths below `brokerkit/` whose exports the offer lists. */
-export async function offerOfThis(importPaths: readonly string[]) {
+export async function offerOfThis() {
   const verbs = offeredVerbs()
   const { json, ...exported } = withSources((project) => ({
     json: jsonFieldsOf(project, Object.keys(verbs)),
@@ -25,7 +24,6 @@ export async function offerOfThis(importPaths: readonly string[]) {
     schemas: offeredLibrary(project, 'schemas'),
     streams: offeredLibrary(project, 'streams'),
     testing: offeredLibrary(project, 'testing'),
-    imports: offeredImports(project, importPaths),
   }))
   return {
     scripts: await offeredScripts(),

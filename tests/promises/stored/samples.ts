@@ -7,7 +7,6 @@ import { compareVersions } from '../../../common/runtime/version.ts'
 import { versionOfRelease } from '../../support/former-release.ts'
 import { isInLane } from '../../support/slow-test.ts'
 import { WireClient } from '../../support/wire-client.ts'
-import type { Offer } from '../offer/offer.ts'
 import { unpack } from './archive.ts'
 import { goBackTo } from './clock.ts'
 import type { SecureView } from './fill-secure.ts'
@@ -26,11 +25,6 @@ export const RELEASES: readonly string[] = readdirSync(FOLDER, { withFileTypes: 
 export function releasesWith(sample: string): string[] {
   const all = RELEASES.filter((release) => existsSync(path.join(FOLDER, release, `${sample}.json`)))
   return isInLane ? all.toSpliced(1, all.length - 2) : all
-}
-
-/** What a release offered. Release 5d4c42a had no commands, tools or exports, so its record has no `package`. */
-export function offerOf(release: string): Omit<Offer, 'package'> & Partial<Offer> {
-  return JSON.parse(readFileSync(path.join(FOLDER, release, 'offer.json'), 'utf8')) as Offer
 }
 
 export interface Sample {

@@ -9,11 +9,16 @@ import { UNIT_FOLDER, restartUnit } from '../../../provision/commands/units.ts'
 import { sudoersFile } from '../../../provision/commands/users.ts'
 import { FOOTPRINT } from '../../../provision/apply/footprint.ts'
 import { differencesOf } from '../../../provision/apply/look.ts'
-import { BROKER_UNIT, CONFIG_FILES, QUORUM_UNIT, USER } from '../../../provision/commands/host-layout.ts'
+import {
+  BROKER_UNIT,
+  CONFIG_FILES,
+  QUORUM_UNIT,
+  ROTATION_TIMER,
+  USER,
+} from '../../../provision/commands/host-layout.ts'
 import { NEEDRESTART_FILE } from '../../../provision/steps/needrestart.ts'
 import { TMPFILES_FILE, UDEV_FILE } from '../../../provision/steps/kernel.ts'
 import { AWS_LOGIN_FILES } from '../../../provision/steps/key-services.ts'
-import { ROTATION_TIMER } from '../../../provision/steps/settings.ts'
 import { same, type MachineInMemory } from '../../support/machine-in-memory.ts'
 import {
   ProvisioningTrial,

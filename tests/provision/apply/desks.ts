@@ -17,7 +17,7 @@ import { commitAll, git } from '../../support/git.ts'
 import { same } from '../../support/machine-in-memory.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 
-export const newPath = tempFolder()
+const newPath = tempFolder()
 export const HOURS = 'log.retention.hours'
 export const REFUSAL = 'this checkout would undo changes that it has never seen. Nothing was changed.'
 
@@ -54,7 +54,7 @@ export class RecordingHost implements Host {
 }
 
 export let hosts: RecordingHost[]
-export let origin: string
+let origin: string
 
 /** A folder with cluster.yaml and with the kit's package.json. The file `kit` has the id of the release that it makes. */
 export class Desk {

@@ -19,7 +19,8 @@ import {
   rebootHost,
 } from '../../../provision/commands/reboot.ts'
 import type { Command } from '../../../provision/commands/shell.ts'
-import { HostError, type Host } from '../../../provision/ssh/host.ts'
+import { HostError } from '../../../provision/ssh/host-errors.ts'
+import type { Host } from '../../../provision/ssh/host.ts'
 import type { MachineInMemory } from '../../support/machine-in-memory.ts'
 import { provisioned, type ProvisioningTrial } from '../../support/provisioning-trial.ts'
 import { tempFolder } from '../../support/temp-folder.ts'

@@ -11,7 +11,7 @@ import { tempFolder } from '../../support/temp-folder.ts'
 import { planFromTexts } from '../../../provision/plan/plan.ts'
 import { addressesOf } from '../../../provision/steps/addresses.ts'
 import { lookAtServices } from '../../../provision/steps/services.ts'
-import { unitStates } from '../../../provision/steps/units.ts'
+import { unitStates } from '../../../provision/steps/unit-states.ts'
 
 const NEXT = { releaseId: 'r2' }
 

@@ -1,7 +1,7 @@
 /** The assignment of replicas to nodes, for random topics and numbers of nodes. */
-import { brokerIdsOf } from '../../../broker/config/node-brokers.ts'
+import { brokerIdsOf } from '../../../common/broker-ids.ts'
 import { assignReplicas, type PlaceableBroker } from '../../../broker/metadata/assignment.ts'
-import { movesOff, movesOnto, type Move } from '../../../provision/membership/assignment.ts'
+import { movesOff, movesOnto, type Move } from '../../../common/replica-moves.ts'
 import { movesWithinNodes } from '../../../provision/membership/within-nodes.ts'
 import { topicsOf, type Assignments } from '../../support/topics-of.ts'
 import * as fc from '../../support/fast-check.ts'

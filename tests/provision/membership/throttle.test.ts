@@ -1,6 +1,6 @@
 import { warnOfOwnRates } from '../../../provision/membership/hold-copying.ts'
 import type { MetadataImage } from '../../../broker/metadata/image.ts'
-import type { Move } from '../../../provision/membership/assignment.ts'
+import type { Move } from '../../../common/replica-moves.ts'
 import { throttleChanges, NOTE, rebalanceThrottle } from '../../../provision/membership/throttle.ts'
 import { topicsOf } from '../../support/topics-of.ts'
 

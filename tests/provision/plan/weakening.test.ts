@@ -1,6 +1,7 @@
 /** Random work of an operator on hosts in memory. A plain model of the settings in effect judges each step. */
 import { writeFileSync } from 'node:fs'
 
+import { decodeConfigs, encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import * as keys from '../../../broker/metadata/keys.ts'
 import type { KeyValue } from '../../../broker/metadata/snapshot.ts'
 import { parseProperties } from '../../../common/properties/properties-file.ts'
@@ -85,7 +86,7 @@ class Operator {
     )
     for (const name of TOPICS) trial.fate.topics.set(name, [[1, 2, 3]])
     trial.fate.securityKeys = () =>
-      Array.from(this.topics, ([name, own]) => [keys.topicConfigKey(name), keys.encodeConfigs(own)])
+      Array.from(this.topics, ([name, own]) => [keys.topicConfigKey(name), encodeConfigs(own)])
   }
 
   pick<T>(items: readonly T[]): T {
@@ -106,7 +107,7 @@ class Operator {
 
   tree(): KeyValue[] {
     return [
-      [keys.brokerConfigKey(''), keys.encodeConfigs(this.trial.fate.overrides)],
+      [keys.brokerConfigKey(''), encodeConfigs(this.trial.fate.overrides)],
       ...TOPICS.map((name): KeyValue => [
         keys.topicKey(name),
         keys.encodeTopic({ id: name.padEnd(22, 'A'), assignment: [[1, 2, 3]] }),
@@ -164,7 +165,7 @@ class Operator {
     fate.overrides.clear()
     for (const [key, value] of overridesIn(entries).get('')!) fate.overrides.set(key, value)
     for (const name of TOPICS)
-      this.topics.set(name, keys.decodeConfigs(new Map(entries).get(keys.topicConfigKey(name))!))
+      this.topics.set(name, decodeConfigs(new Map(entries).get(keys.topicConfigKey(name))!))
     for (const machine of machines) await machine.run(restartUnit(BROKER_UNIT))
     return acceptSettings && risks.length > 0
   }

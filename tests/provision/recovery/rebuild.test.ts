@@ -1,5 +1,6 @@
 import { ImageFold } from '../../../broker/metadata/image-fold.ts'
 import type { MetadataImage } from '../../../broker/metadata/image.ts'
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import * as keys from '../../../broker/metadata/keys.ts'
 import { decide } from '../../../broker/metadata/controller-decisions.ts'
 import type { KeyValue, MetadataSnapshot } from '../../../broker/metadata/snapshot.ts'
@@ -200,13 +201,13 @@ describe('without a snapshot', () => {
 
 describe('with a snapshot that is older than the logs', () => {
   test('settings, quotas and assignments come from the snapshot', () => {
-    const config = keys.encodeConfigs(new Map([['retention.ms', '1']]))
+    const config = encodeConfigs(new Map([['retention.ms', '1']]))
     const snapshot = snapshotOf(
       topicEntry('t', [[2, 1]]),
       ['/config/topics/t', config],
       ['/config/topics/gone', config],
       ['/config/brokers/<default>', config],
-      ['/config/clients/c', keys.encodeConfigs(new Map([['producer_byte_rate', '5']]))],
+      ['/config/clients/c', encodeConfigs(new Map([['producer_byte_rate', '5']]))],
       ['/controller_epoch', '7'],
       [keys.PRODUCER_ID_BLOCK_KEY, keys.encodeProducerIdBlock({ brokerId: 1, first: 1000, last: 1999 })],
     )
@@ -256,7 +257,7 @@ describe('with a snapshot that is older than the logs', () => {
   test('a topic that was deleted and created again keeps its new id', () => {
     const snapshot = snapshotOf(topicEntry('t', [[1, 2]]), [
       '/config/topics/t',
-      keys.encodeConfigs(new Map([['retention.ms', '1']])),
+      encodeConfigs(new Map([['retention.ms', '1']])),
     ])
     const nodes = [node(1, [log('t-0', 0, 9, { topicId: OTHER_ID })])]
     const { topics, entries } = rebuild(evidence(nodes, snapshot))
@@ -265,7 +266,7 @@ describe('with a snapshot that is older than the logs', () => {
   })
 
   test('a mirrored topic is named, and its producers do not raise the next producer id', () => {
-    const config = keys.encodeConfigs(
+    const config = encodeConfigs(
       new Map([
         ['mirror.source', 'a/b'],
         ['mirror.state', 'copying'],

@@ -1,3 +1,4 @@
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import * as keys from '../../../broker/metadata/keys.ts'
 import * as securityKeys from '../../../broker/metadata/security-keys.ts'
 import type { KeyValue } from '../../../broker/metadata/snapshot.ts'
@@ -15,7 +16,7 @@ function user(name: string, password: string): KeyValue {
     serverKey: key,
     iterations: 4_096,
   })
-  return [securityKeys.userKey(name), keys.encodeConfigs(new Map([['SCRAM-SHA-256', credential]]))]
+  return [securityKeys.userKey(name), encodeConfigs(new Map([['SCRAM-SHA-256', credential]]))]
 }
 
 function read(resourceName: string, permission: Acl['permission'] = 'allow'): Acl {
@@ -39,7 +40,7 @@ function token(id: string, expiresMs: number): KeyValue {
 }
 
 function settings(broker: string, values: Record<string, string>): KeyValue {
-  return [keys.brokerConfigKey(broker), keys.encodeConfigs(new Map(Object.entries(values)))]
+  return [keys.brokerConfigKey(broker), encodeConfigs(new Map(Object.entries(values)))]
 }
 
 /** `tree` lacks the keys that every rebuilt quorum has. */

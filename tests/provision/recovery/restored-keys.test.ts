@@ -1,5 +1,6 @@
 /** Which `encryption.key` and which data keys the topics of a rebuilt quorum get. */
 import { encodeWrappedKey, type WrappedKey } from '../../../broker/encryption/wrapped-key.ts'
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import * as keys from '../../../broker/metadata/keys.ts'
 import type { KeyValue } from '../../../broker/metadata/snapshot.ts'
 import { dataKeysIn } from '../../../provision/cluster/topic-keys.ts'
@@ -17,7 +18,7 @@ function tree(master: string | undefined, dataKeys: readonly WrappedKey[] = []):
   if (master !== undefined) settings.set('encryption.key', master)
   return [
     [keys.topicKey('orders'), keys.encodeTopic({ id: ID, assignment: [[1]] })],
-    [keys.topicConfigKey('orders'), keys.encodeConfigs(settings)],
+    [keys.topicConfigKey('orders'), encodeConfigs(settings)],
     ...dataKeys.map((one): KeyValue => [keys.dataKeyKey('orders', ID, one.id), encodeWrappedKey(one)]),
     LAST,
   ]

@@ -1,3 +1,4 @@
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import * as keys from '../../../broker/metadata/keys.ts'
 import { newUuid } from '../../../broker/metadata/new-uuid.ts'
 import type { KeyValue } from '../../../broker/metadata/snapshot.ts'
@@ -14,8 +15,8 @@ const COMPACT = { 'cleanup.policy': 'compact' }
 function tree(own = {}, ofBrokers = {}): KeyValue[] {
   return [
     [keys.topicKey('audit'), keys.encodeTopic({ id, assignment: [[1]] })],
-    [keys.topicConfigKey('audit'), keys.encodeConfigs(mapOf(own))],
-    [keys.brokerConfigKey(''), keys.encodeConfigs(mapOf(ofBrokers))],
+    [keys.topicConfigKey('audit'), encodeConfigs(mapOf(own))],
+    [keys.brokerConfigKey(''), encodeConfigs(mapOf(ofBrokers))],
     ['last', ''],
   ]
 }

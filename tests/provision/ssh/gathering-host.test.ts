@@ -2,14 +2,8 @@ import { spawnSync } from 'node:child_process'
 
 import { asRoot, command, script, type Command } from '../../../provision/commands/shell.ts'
 import { GatheringHost } from '../../../provision/ssh/gathering-host.ts'
-import {
-  CommandFailed,
-  HostError,
-  type Held,
-  type Host,
-  type Output,
-  type RunOptions,
-} from '../../../provision/ssh/host.ts'
+import { CommandFailed, HostError } from '../../../provision/ssh/host-errors.ts'
+import type { Held, Host, Output, RunOptions } from '../../../provision/ssh/host.ts'
 
 /** Runs commands on this machine without sudo, and counts the trips. */
 class Here implements Host {

@@ -8,7 +8,7 @@ import type { ConsoleSecrets, ConsoleSettings } from '../../../console/settings.
 import { refreshCompanions, type Refresh } from '../../../provision/apply/companions.ts'
 import { differencesOf } from '../../../provision/apply/look.ts'
 import { wantedSecurity } from '../../../provision/apply/wanted-security.ts'
-import { isVouchedFor } from '../../../provision/certificates/authority.ts'
+import { isVouchedFor } from '../../../provision/certificates/host-certificates.ts'
 import {
   CONSOLE_FILES,
   CONSOLE_PROGRAM,

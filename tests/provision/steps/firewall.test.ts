@@ -8,7 +8,7 @@ import { execa } from 'execa'
 import type { Node } from '../../../provision/hosts/node.ts'
 import type { Host } from '../../../provision/ssh/host.ts'
 import { blockedBetween } from '../../../provision/steps/firewall.ts'
-import { tryFromHere } from '../../../provision/watch/gather-ports.ts'
+import { tryFromHere } from '../../../provision/cluster/ports.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { describeWith } from '../../support/requires.ts'
 

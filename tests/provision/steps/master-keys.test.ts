@@ -7,22 +7,21 @@ import {
   dataKeyKey,
   decodeBroker,
   encodeBroker,
-  encodeConfigs,
   topicConfigKey,
 } from '../../../broker/metadata/keys.ts'
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import type { KeyValue } from '../../../broker/metadata/snapshot.ts'
 import type { Applied } from '../../../provision/apply/apply.ts'
 import { awaitSafe } from '../../../provision/apply/roll.ts'
 import { changeMasterKey, KeptKey, type KeyRequest } from '../../../provision/certificates/master-keys.ts'
 import { clusterFolder } from '../../../provision/cluster-file/inventory.ts'
 import type { Command } from '../../../provision/commands/shell.ts'
-import { LEFT_KEYS_FOLDER, readDataKeys } from '../../../provision/commands/topic-keys.ts'
+import { KEYS_FOLDER, LEFT_KEYS_FOLDER, readDataKeys } from '../../../provision/commands/topic-keys.ts'
 import type { QuorumView } from '../../../provision/on-host/quorum-view.ts'
 import type { Output } from '../../../provision/ssh/host.ts'
 import {
   handOverMasterKeys,
   hostsAsHolders,
-  KEYS_FOLDER,
   wantedMasterKey,
   wantedMasterKeys,
 } from '../../../provision/steps/master-keys.ts'

@@ -1,4 +1,3 @@
-import * as former from '../../../packaging/former/refusals.ts'
 import { HOME, READABLE } from '../../../provision/commands/host-layout.ts'
 import { KEYS_FOLDER } from '../../../provision/commands/topic-keys.ts'
 import { SIGNS } from '../../../provision/release/features.ts'
@@ -46,13 +45,4 @@ test('while a topic is tiered, neither a rollback nor cluster.yaml leads to a re
   for (const { entries } of trial.machines)
     entries.set(`${HOME}/releases/r1/${SIGNS.tiering}`, { kind: 'file', text: '', ...READABLE })
   expect((await trial.rollBack()).release).toBe('r1')
-})
-
-test('the functions of earlier releases still refuse', async () => {
-  const [host] = (await threeOfFour({})).hosts({})
-  expect(() => former.refuseTieredTopics('r0', undefined, ['orders'])).toThrow('are tiered: orders.')
-  await expect(former.refuseUnknownTiering(host!, 'r0', undefined, ['orders'])).rejects.toThrow(
-    'are tiered: orders.',
-  )
-  await former.refuseUnknownTopicKeys(host!, 'r0', undefined)
 })

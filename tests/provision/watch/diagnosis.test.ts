@@ -4,10 +4,10 @@ import { WARNING_KINDS } from '../../../common/runtime/connector-metrics.ts'
 import {
   decodeBroker,
   encodeBroker,
-  encodeConfigs,
   encodePartitionState,
   encodeTopic,
 } from '../../../broker/metadata/keys.ts'
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
 import type { ClusterFacts, HostFacts, SecurityFacts } from '../../../provision/watch/facts.ts'
 import type { ConsoleHealth } from '../../../diagnosis/console-problems.ts'
 import { isHealthy, type Finding } from '../../../diagnosis/finding.ts'

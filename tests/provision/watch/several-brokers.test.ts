@@ -1,5 +1,6 @@
 /** `status`, `doctor` and `self-test` for three nodes with two brokers each. */
-import { encodeConfigs, encodePartitionState, encodeTopic } from '../../../broker/metadata/keys.ts'
+import { encodeConfigs } from '../../../broker/metadata/json-values.ts'
+import { encodePartitionState, encodeTopic } from '../../../broker/metadata/keys.ts'
 import { BROKER_UNIT } from '../../../provision/commands/host-layout.ts'
 import { diagnose } from '../../../provision/watch/diagnosis.ts'
 import { blockedExtraPorts } from '../../../provision/watch/extra-ports.ts'

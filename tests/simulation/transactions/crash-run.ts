@@ -4,7 +4,7 @@
  * whole or not at all, and must not stay open for longer than its timeout.
  */
 import { OFFSETS_TOPIC } from '../../../broker/coordinator/group-coordinator.ts'
-import { partitionOfKey } from '../../../broker/coordinator/java-hash.ts'
+import { partitionOfKey } from '../../../common/protocol/java-hash.ts'
 import { TRANSACTIONS_TOPIC } from '../../../broker/coordinator/transaction-coordinator.ts'
 import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
 import { Cluster } from '../cluster.ts'

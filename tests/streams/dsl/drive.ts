@@ -1,4 +1,4 @@
-import { StreamsBuilder } from '../../../streams/dsl/api.ts'
+import { StreamsBuilder } from '../../../streams/dsl/builder.ts'
 import { TestDriver, type TestDriverOptions } from '../../../streams/test-driver.ts'
 
 const drivers: TestDriver[] = []

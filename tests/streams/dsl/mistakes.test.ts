@@ -1,15 +1,8 @@
 /** What a hurried user of JavaScript may write. `as never` gets it past the compiler. */
-import {
-  int,
-  json,
-  keyValueStore,
-  type KStream,
-  long,
-  StreamsBuilder,
-  text,
-  timerStore,
-  windowStore,
-} from '../../../streams/dsl/api.ts'
+import { int, json, long, text } from '../../../streams/serdes.ts'
+import { keyValueStore, timerStore, windowStore } from '../../../streams/dsl/store-definitions.ts'
+import type { KStream } from '../../../streams/dsl/stream.ts'
+import { StreamsBuilder } from '../../../streams/dsl/builder.ts'
 import { drive } from './drive.ts'
 
 type Case = [message: string, define: (stream: KStream<string, string>, builder: StreamsBuilder) => unknown]

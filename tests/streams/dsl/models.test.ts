@@ -2,16 +2,15 @@
  * Random records, commits and crashes, against plain models. The driver commits after each input, so one input carries a batch of
  * records here. That lets the cache hold updates as it does on a cluster.
  */
+import { json, type Windowed } from '../../../streams/serdes.ts'
 import {
-  json,
   keyValueStore,
-  type KStream,
-  type KTable,
   sessionStore,
   timerStore,
-  type Windowed,
   windowStore,
-} from '../../../streams/dsl/api.ts'
+} from '../../../streams/dsl/store-definitions.ts'
+import type { KStream } from '../../../streams/dsl/stream.ts'
+import type { KTable } from '../../../streams/dsl/table.ts'
 import type { TestDriver } from '../../../streams/test-driver.ts'
 import * as fc from '../../support/fast-check.ts'
 import { drive, valuesOf } from './drive.ts'

@@ -1,6 +1,8 @@
 /** What Java's answers cannot show: defaults, partitions, and the steps that only we have. */
 import { partitionOfKey } from '../../../client/api.ts'
-import { bytes, json, long, StreamsBuilder, timerStore } from '../../../streams/dsl/api.ts'
+import { bytes, json, long } from '../../../streams/serdes.ts'
+import { StreamsBuilder } from '../../../streams/dsl/builder.ts'
+import { timerStore } from '../../../streams/dsl/store-definitions.ts'
 import { TestDriver } from '../../../streams/test-driver.ts'
 import type { NodeContext } from '../../../streams/topology/plan.ts'
 import { drive, valuesOf } from './drive.ts'

@@ -1,16 +1,9 @@
 /** `npm run check` compiles this file. Nothing runs it. */
-import {
-  bytes,
-  json,
-  keyValueStore,
-  type KStream,
-  type KTable,
-  long,
-  type Serde,
-  StreamsBuilder,
-  text,
-  type Windowed,
-} from '../../../streams/dsl/api.ts'
+import { bytes, json, long, type Serde, text, type Windowed } from '../../../streams/serdes.ts'
+import { keyValueStore } from '../../../streams/dsl/store-definitions.ts'
+import type { KStream } from '../../../streams/dsl/stream.ts'
+import type { KTable } from '../../../streams/dsl/table.ts'
+import { StreamsBuilder } from '../../../streams/dsl/builder.ts'
 
 interface Order {
   readonly customer: string

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import path from 'node:path'
 
-import { StreamsBuilder } from '../../../streams/dsl/api.ts'
+import { StreamsBuilder } from '../../../streams/dsl/builder.ts'
 import type { Packed } from '../../../streams/packed.ts'
 import { sourcesOf, type Topology } from '../../../streams/topology/plan.ts'
 import { TOPOLOGIES } from './topologies.ts'

@@ -1,15 +1,12 @@
 /** The twins of the topologies in Topologies.java. They read the topics a, b and c. */
-import {
-  double,
-  int,
-  keyValueStore,
-  type Processor,
-  type ProcessorContext,
-  sessionStore,
-  type StreamsBuilder,
-  type ValueProcessorContext,
-  windowStore,
-} from '../../../streams/dsl/api.ts'
+import { double, int } from '../../../streams/serdes.ts'
+import { keyValueStore, sessionStore, windowStore } from '../../../streams/dsl/store-definitions.ts'
+import type {
+  Processor,
+  ProcessorContext,
+  ValueProcessorContext,
+} from '../../../streams/operators/processor.ts'
+import type { StreamsBuilder } from '../../../streams/dsl/builder.ts'
 import type { Clock } from '../../../streams/topology/plan.ts'
 
 type Text = string | null

@@ -19,11 +19,11 @@ import type { MixedGroupSettings } from './settings.ts'
 import { hashTopics } from './topic-hash.ts'
 import { topicIdsOf } from './topics-view.ts'
 
-export const SESSION_TIMER = 'session/'
+const SESSION_TIMER = 'session/'
 /** A consumer-protocol member has to give up partitions within this time. */
 export const REBALANCE_TIMER = 'rebalance/'
 /** A classic-protocol member has been told to join again, and has to do so within this time. */
-export const JOIN_TIMER = 'join/'
+const JOIN_TIMER = 'join/'
 /** A classic-protocol member has joined, and has to ask for its assignment within this time. */
 export const SYNC_TIMER = 'sync/'
 const MEMBER_TIMERS = [SESSION_TIMER, REBALANCE_TIMER, JOIN_TIMER, SYNC_TIMER]

@@ -1,5 +1,5 @@
 /** Debezium's logical types: the column that each one needs, and its values as SQL reads them. */
-import { decimalText } from '../../../convert/decimal.ts'
+import { decimalText } from '../../../../schemas/formats/decimal.ts'
 import type { Fields, Schema, Value } from '../../../plugin/data.ts'
 import type { FieldKind, SpecialKind } from '../database/dialect.ts'
 import { clockText, dayOf, isoText, timestampText } from './time-texts.ts'

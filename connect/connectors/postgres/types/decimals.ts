@@ -1,5 +1,6 @@
 /** The forms of numeric and money. */
-import { decimalSchema, scaledText, unscaledBytes, unscaledOf } from '../../../convert/decimal.ts'
+import { decimalSchema } from '../../../convert/decimal.ts'
+import { scaledText, unscaledBytes, unscaledOf } from '../../../../schemas/formats/decimal.ts'
 import type { Value } from '../../../plugin/data.ts'
 import { BYTES, FLOAT64, INT32, named, STRING, struct } from '../schemas.ts'
 import type { Settings } from '../settings.ts'

@@ -19,7 +19,6 @@ export type PasswordChange = {
 } | {
     readonly remove: ScramMechanism;
 };
-export { MAX_ITERATIONS, MIN_ITERATIONS } from '../../common/security/scram.js';
 export declare const MECHANISMS: readonly ScramMechanism[];
 export declare function salted(mechanism: ScramMechanism, password: string, iterations?: number): Promise<SaltedPassword>;
 /** `names` is null for all users. The result lacks users without a password. */

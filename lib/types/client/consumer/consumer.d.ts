@@ -1,17 +1,12 @@
 import { KafkaError } from '../../common/protocol/errors.js';
-import type { RecordHeader } from '../../common/protocol/record-codec.js';
 import { type Cluster, type RetryOptions, type TopicPartition } from '../cluster.js';
-import { type StopOptions } from '../stop-signal.js';
 import { type GroupMetadata } from './group/member.js';
 import { type PartitionOffset } from './group/offsets.js';
 import { type RebalanceListeners } from './group/ownership.js';
 import { type ConsumerOptions, type ConsumerSettings } from './options.js';
 import type { ConsumedRecord, Place } from './partition-reader.js';
-import { type HandlerFailure, type HandlerRetryOptions } from './retries.js';
 import { type BatchHandler, type RecordHandler, type RunBatchOptions, type RunOptions } from './run-options.js';
 import { type TopicPattern } from './topic-watch.js';
-export { consumerOptionsOf } from './options.js';
-export type { BatchHandler, ConsumedRecord, ConsumerOptions, GroupMetadata, HandlerFailure, HandlerRetryOptions, PartitionOffset, Place, RebalanceListeners, RecordHandler, RecordHeader, RunBatchOptions, RunOptions, StopOptions, };
 export interface PollOptions {
     /** Default: no limit. */
     readonly timeoutMs?: number | undefined;

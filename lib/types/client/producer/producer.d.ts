@@ -3,8 +3,6 @@ import { type ProducerOptions, type Settings } from './options.js';
 import { type Delivery, type DeliveryCallback, type ProducerRecord } from './record.js';
 import { type SenderCounts } from './sender.js';
 import { type GroupMember, type LiveMember, type OffsetToCommit, type TransactionState } from './transactions.js';
-export { type ProducerOptions, producerOptionsOf } from './options.js';
-export type { Bytes, Delivery, DeliveryCallback, Header, ProducerRecord } from './record.js';
 export interface ProducerMetrics extends Readonly<SenderCounts> {
     readonly failedRecords: number;
     /** The memory that batches have now. */

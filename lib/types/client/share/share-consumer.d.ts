@@ -3,11 +3,8 @@ import type { PollOptions } from '../consumer/consumer.js';
 import { type StopOptions } from '../stop-signal.js';
 import type { ShareRecord } from './acquired.js';
 import { type AcknowledgeType } from './fetcher.js';
-import { type Acknowledged, type ShareConsumerOptions, type ShareConsumerSettings } from './options.js';
+import { type ShareConsumerOptions, type ShareConsumerSettings } from './options.js';
 import { type WorkHandler } from './workers.js';
-export { shareConsumerOptionsOf } from './options.js';
-export { Reject } from './workers.js';
-export type { Acknowledged, AcknowledgeType, ShareConsumerOptions, ShareRecord, WorkHandler };
 export interface WorkOptions extends StopOptions {
     /** How many handlers run at once. Default: 1. */
     readonly concurrency?: number | undefined;

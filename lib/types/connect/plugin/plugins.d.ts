@@ -205,5 +205,4 @@ export declare function defineSink<S extends Settings>(sink: Omit<Sink<S>, 'kind
 export declare function defineConverter<S extends Settings>(converter: Omit<Converter<S>, 'kind'>): Converter<S>;
 export declare function defineTransform<S extends Settings>(transform: Omit<Transform<S>, 'kind'>): Transform<S>;
 export declare function definePredicate<S extends Settings>(predicate: Omit<Predicate<S>, 'kind'>): Predicate<S>;
-/** @deprecated The name up to 0.5.0. */
-export { type SnapshotRequest as SnapshotWish };
+export {};

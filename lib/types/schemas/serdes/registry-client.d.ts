@@ -1,8 +1,5 @@
 import type { SchemaType } from '../formats/format.js';
 import { type RegistryOptions } from './registry-calls.js';
-export { RegistryAwayError, RegistryError } from './errors.js';
-export type { RegistryLogin, RegistryOptions } from './registry-calls.js';
-export { registryOptionsOf } from './registry-properties.js';
 export interface Reference {
     /** The name by which the schema uses the other one: a type of Avro, an import of Protobuf, or a `$ref`. */
     readonly name: string;
@@ -46,3 +43,4 @@ export declare class SchemaRegistry {
     lookUp(subject: string, schema: SchemaText, options?: Registering): Promise<SubjectVersion>;
 }
 export declare function isReference(given: unknown): given is Reference;
+export {};

@@ -1,4 +1,4 @@
-import type { ClusterOptions } from '../../client/cluster.js';
+import type { ClusterOptions } from '../../client/cluster-options.js';
 import { ClientProperties } from '../../client/properties.js';
 import type { Environment } from '../../common/properties/config-providers.js';
 import { type RegistryOptions } from './registry-calls.js';

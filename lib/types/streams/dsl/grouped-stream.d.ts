@@ -5,7 +5,6 @@ import { type IfPlain, type Stored } from './options.js';
 import { type Adder, KTable, type StreamMaker, type TableOf, type WithSerde } from './table.js';
 import { CogroupedKStream } from './cogrouped-stream.js';
 import { type SessionOptions, type SlidingOptions, type WindowOptions } from './windows.js';
-export type { SessionOptions, WindowOptions };
 /** `ResultKey` is the key with its window, if it has one. */
 declare class Groups<K, V, ResultKey, Deleted extends null> {
     #private;
@@ -40,3 +39,4 @@ export declare class KGroupedStream<K, V> extends FixedGroups<K, NonNullable<V>,
     cogroup<A>(add: Adder<K, V, A>): CogroupedKStream<K, A>;
     session(options: SessionOptions): SessionWindowedKStream<K, V>;
 }
+export {};

@@ -53,7 +53,6 @@ export declare class TableStore {
     /** `flow` comes from the node that writes the store. */
     tableOf(flow: Flow, closing?: Closing): Table;
 }
-export declare function viewOf(layout: Layout): View;
 /** Writes a table's rows in one task, and forwards the changes. It decodes them from the rows, so a function may change a value in place. */
 export declare class TableWriter {
     #private;

@@ -25,5 +25,3 @@ export interface Alarm {
     /** The loop throws the error. */
     readonly fail: (error: unknown) => void;
 }
-/** @deprecated The name up to 0.5.0. */
-export { type StreamsContext as Surroundings };

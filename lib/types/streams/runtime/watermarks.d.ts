@@ -52,7 +52,6 @@ export declare class Snapshot {
     /** The time that these input topics have reached together. */
     timeOf(topics: readonly string[]): number;
 }
-export declare function lowest(floors: readonly Floor[]): Floor;
 export declare class Watermarks {
     #private;
     /** Undefined before the first survey. */

@@ -1,6 +1,6 @@
 /** Which requests transaction coordinators get, and which errors producers get from the answers. */
 import type { BrokerChannels } from '../../../../broker/coordinator/broker-channels.ts'
-import { partitionOfKey } from '../../../../broker/coordinator/java-hash.ts'
+import { partitionOfKey } from '../../../../common/protocol/java-hash.ts'
 import {
   type PartitionsToVerify,
   TransactionVerification,

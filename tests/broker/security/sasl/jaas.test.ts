@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { loadConfig } from '../../../../broker/config/config.ts'
-import { jaasOptions, parseJaas } from '../../../../broker/security/sasl/jaas.ts'
+import { jaasOptions } from '../../../../broker/security/sasl/jaas.ts'
+import { parseJaas } from '../../../../common/security/jaas.ts'
 import { tempFolder } from '../../../support/temp-folder.ts'
 
 const newPath = tempFolder()

@@ -1,33 +1,14 @@
-/** The names that programs can import: from libraries such as `brokerkit/client`, and from each `brokerkit/FILE.ts`. */
-import { globSync } from 'node:fs'
+/** The names that programs can import from libraries such as `brokerkit/client`. */
 import path from 'node:path'
 
 import { type Project, type Symbol as Named, SymbolFlags } from 'typescript/unstable/sync'
 
 import type { Words } from './compare.ts'
-import { type Exports, fileBehind, ROOT, SOURCE_FOLDERS } from './package.ts'
-
-/** The sources that the package of a checkout ships, relative to it. */
-export function sourcesIn(checkout: string): string[] {
-  return globSync(`{${SOURCE_FOLDERS.join(',')}}/**/*.{ts,tsx}`, {
-    cwd: checkout,
-    exclude: ['**/*.d.ts'],
-  }).toSorted()
-}
-
-/** The exported values, by import path. The result lacks each path that leads to no file. */
-export function offeredImports(project: Project, paths: readonly string[], exports?: Exports): Words {
-  return Object.fromEntries(
-    paths.flatMap((name) => {
-      const file = fileBehind(name, exports)
-      return file === undefined ? [] : [[name, namesOf(valuesIn(project, moduleOf(project, file)))]]
-    }),
-  )
-}
+import { isLibrary, ROOT } from './package.ts'
 
 /** The values and the types of `brokerkit/LIBRARY`, and the public members of its classes. */
 export function offeredLibrary(project: Project, library: string): Words {
-  if (fileBehind(library) === undefined) return {}
+  if (!isLibrary(library)) return {}
   const { checker } = project
   const api = moduleOf(project, `${library}/api.ts`)
   const declared = (one: Named): Named =>
