@@ -131,7 +131,7 @@ export interface BrokerServerOptions {
   /** The bucket of `bucket.url`, if that is set. */
   readonly bucket?: Pick<BackupOptions, 'store' | 'seal'> | undefined
   /** What a simulation uses instead of the machine. Default: the machine itself. */
-  readonly surroundings?: ServerContext
+  readonly context?: ServerContext
 }
 
 export class BrokerServer {
@@ -179,7 +179,7 @@ export class BrokerServer {
   }
 
   get #network(): Network {
-    const network = this.#options.surroundings?.network ?? tcp
+    const network = this.#options.context?.network ?? tcp
     const tls = this.#tls
     if (tls === undefined) return network
     return {
@@ -243,12 +243,12 @@ export class BrokerServer {
       own: config.node.id,
       of: (id) => nodeOf(id, metadata.image.brokers),
     })
-    const { surroundings: context } = this.#options
+    const { context } = this.#options
     const encryption = new Encryption({ ...context, config, metadata, clock, logger: this.#logger })
     this.#closers.push('topic keys', () => encryption.close())
     const logs = await this.#openLogs(metadata, clusterId, clock, encryption)
     encryption.start(() => logs.logs())
-    await removeFormatMarks(config.logDirs, this.#options.surroundings?.files)
+    await removeFormatMarks(config.logDirs, this.#options.context?.files)
     this.#watchClock(clock, logs)
     this.#closers.push(
       'copy of the metadata',
@@ -315,7 +315,7 @@ export class BrokerServer {
   #startScrubs({ replicas }: BrokerParts, logs: LogManager): void {
     const options = {
       ...this.#options,
-      files: this.#options.surroundings?.files ?? nodeFiles,
+      files: this.#options.context?.files ?? nodeFiles,
       logger: this.#logger,
       partitions: () => replicas.partitions(),
       repairs: replicas.repairs,
@@ -396,7 +396,7 @@ export class BrokerServer {
       followDynamicSettings(metadata, config, this.#logger)
       const newCluster =
         metadata.image.clusterId === undefined
-          ? newClusterOf(config.logDirs, quorum ?? '', this.#options.surroundings?.files)
+          ? newClusterOf(config.logDirs, quorum ?? '', this.#options.context?.files)
           : undefined
       this.#closers.push('quorum report', reportSilence({ metadata, clock, logger: this.#logger }))
       return { metadata, clusterId: await metadata.ensureClusterId(timeoutMs, newCluster) }
@@ -411,7 +411,7 @@ export class BrokerServer {
     clock: BrokerClock,
     { sealingOf }: Encryption,
   ): Promise<LogManager> {
-    const { config, random, surroundings: context } = this.#options
+    const { config, random, context } = this.#options
     this.#checkNotStopped()
     const logs = await LogManager.open({
       dirs: [...config.logDirs],
@@ -447,7 +447,7 @@ export class BrokerServer {
   #watchClock(clock: BrokerClock, logs: LogManager): void {
     const options = {
       ...this.#options,
-      surroundings: { files: this.#stalls.files },
+      context: { files: this.#stalls.files },
       clock,
       logger: this.#logger,
       logs,
@@ -463,7 +463,7 @@ export class BrokerServer {
     logs: LogManager,
     clock: BrokerClock,
   ): Omit<BrokerParts, 'encryption'> {
-    const { config, random, surroundings: context } = this.#options
+    const { config, random, context } = this.#options
     const { brokerId } = config
     const logger = this.#logger
     const security = new Security({

@@ -112,7 +112,7 @@ async function clustersIn(folder: string): Promise<Map<string, FoundCluster>> {
       clusters.set(file.name, {
         bootstrap: async () => bootstrapOf(await inventoryOf(file)),
         registry: async () =>
-          (await import('../provision/cluster-file/companions/schemas.ts')).SCHEMAS.wished(file),
+          (await import('../provision/cluster-file/companions/schemas.ts')).SCHEMAS.desired(file),
       })
   }
   return clusters

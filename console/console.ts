@@ -34,7 +34,7 @@ import { ClientWatch } from './watch/client-watch.ts'
 export interface RunningConsole extends Part {
   /** Undefined while a host's console waits for its port. */
   readonly url: string | undefined
-  readonly picture: SnapshotSource
+  readonly snapshot: SnapshotSource
   readonly handlers: readonly Handler[]
 }
 
@@ -120,7 +120,7 @@ async function startParts(
     logger.error({ error }, "the console's folder cannot be created; nothing will be kept across a restart")
   }
   // The snapshot needs no file and no port. If it fails, the settings are wrong, and there is nothing to show.
-  const snapshot = kept('picture', startSnapshots(of('picture')))
+  const snapshot = kept('snapshot', startSnapshots(of('snapshot')))
   const neighbours = (await tried('neighbours', startNeighbours)) ?? NO_NEIGHBOURS
   const memory = kept('memory', startMemory(of('watch')))
   const clients =
@@ -171,7 +171,7 @@ async function startParts(
     get url() {
       return page.url
     },
-    picture: snapshot,
+    snapshot,
     handlers: offer.handlers,
     stop: () => closers.closeAll(),
   }

@@ -31,12 +31,12 @@ interface Entry {
   readonly cause: string
   readonly why: string
   /** `on` is the beginning of a command line that runs the rest on the node: "ssh ubuntu@203.0.113.5 --". */
-  readonly cure: (on: string, node: NamedNode, problem?: string) => Fix
+  readonly fix: (on: string, node: NamedNode, problem?: string) => Fix
 }
 
 export interface KnownProblem extends Entry {
   /** The fix as one line. */
-  readonly command: (...given: Parameters<Entry['cure']>) => string
+  readonly command: (...given: Parameters<Entry['fix']>) => string
 }
 
 export const PROVISION = 'npm run provision --'
@@ -56,7 +56,7 @@ export const MAKE_ROOM = `enlarge the volume (docs/runbooks/disks.md). Or ${LESS
 const NOT_IN_BUCKET =
   'a restore would lack the newest records. Tiered topics keep them on the disks, which fill.'
 
-const start: Entry['cure'] = (_on, { id }) => run(`${PROVISION} start --node ${id}`)
+const start: Entry['fix'] = (_on, { id }) => run(`${PROVISION} start --node ${id}`)
 
 /** The end of a command that repairs a file. systemd may have given up a service that needs the file. */
 function andStart(id: number, host: NamedNode['host']): string {
@@ -72,7 +72,7 @@ const ENTRIES = {
     severity: 'critical',
     cause: 'it was not renewed in time, or a clock is wrong.',
     why: 'new connections with it fail. Open connections still work, so do not restart anything.',
-    cure: () => run(`${PROVISION} rotate-certs`),
+    fix: () => run(`${PROVISION} rotate-certs`),
   },
   'host-unreachable': {
     severity: 'critical',
@@ -80,7 +80,7 @@ const ENTRIES = {
     cause:
       'the machine is off or lost, its network is cut, or its address has changed (then use set-address).',
     why: 'if it is down, its replicas and its vote in the quorum are missing. With two of three nodes down, nothing can be written with acks=all.',
-    cure: (_on, { id }) =>
+    fix: (_on, { id }) =>
       fix`switch it on; it rejoins the cluster by itself. If it is lost for good: [[${PROVISION} replace-node --node ${id}]] (docs/runbooks/lost-node.md)`,
   },
   'ssh-fails': {
@@ -89,42 +89,41 @@ const ENTRIES = {
     cause:
       'sshd is down, the machine or its network is overloaded, a firewall blocks SSH, or the machine does not accept our key.',
     why: 'this host cannot be checked or changed. If it is overloaded, its clients are affected too.',
-    cure: (on) =>
-      fix`[[${on} true]]; if that fails, at the machine's console: [[sudo systemctl restart ssh]]`,
+    fix: (on) => fix`[[${on} true]]; if that fails, at the machine's console: [[sudo systemctl restart ssh]]`,
   },
   'node-cut-off': {
     severity: 'critical',
     cause:
       'a firewall or a network fault between the nodes. Each node must reach ports 9091, 9092, 2379 and 2380 of the others.',
     why: 'its broker neither leads nor follows partitions, and its vote in the quorum is missing.',
-    cure: (on) => run(`${on} sudo tail -n 20 /home/kafka/kafka/quorum.log`),
+    fix: (on) => run(`${on} sudo tail -n 20 /home/kafka/kafka/quorum.log`),
   },
   'no-broker-answers': {
     severity: 'critical',
     symptomOf: 'broker',
     cause: 'all brokers are down, or the network between here and them is cut.',
     why: 'clients most likely cannot read or write either. Nothing new is known about partitions and groups.',
-    cure: () => run(DOCTOR),
+    fix: () => run(DOCTOR),
   },
   'node-gone': {
     severity: 'critical',
     symptomOf: 'broker',
     cause: 'its broker was killed, hangs, is starting, waits for its disk, or cannot reach the quorum.',
     why: 'its replicas are missing. Partitions without another in-sync replica are unavailable.',
-    cure: () => run(DOCTOR),
+    fix: () => run(DOCTOR),
   },
   'brokers-port-blocked': {
     severity: 'critical',
     cause: 'a firewall or a network fault between the nodes. Secure brokers replicate through this port.',
     why: 'followers fall behind, and writes with acks=all are refused when too few are in sync.',
-    cure: () => fix`open TCP port 9091 between the nodes, and to nobody else. On AWS: [[npm run deploy]]`,
+    fix: () => fix`open TCP port 9091 between the nodes, and to nobody else. On AWS: [[npm run deploy]]`,
   },
   'quorum-port-blocked': {
     severity: 'warning',
     cause:
       'a firewall or a network fault between the nodes, on the way out of one node or on the way into the other.',
     why: 'a member may lose its leader. The quorum stops without a majority of its members.',
-    cure: () =>
+    fix: () =>
       fix`open TCP ports 2379 and 2380 between the nodes in both directions, and to nobody else. On AWS: [[npm run deploy]]`,
   },
   'client-port-blocked': {
@@ -132,58 +131,58 @@ const ENTRIES = {
     cause:
       'a firewall or a network fault. The ports of other brokers can be reached. Each broker of a node has its own ports.',
     why: 'clients cannot read or write the partitions that this broker leads.',
-    cure: () => fix`open the port to all who reach the other brokers. On AWS: [[npm run deploy]]`,
+    fix: () => fix`open the port to all who reach the other brokers. On AWS: [[npm run deploy]]`,
   },
   'wrong-advertised-address': {
     severity: 'critical',
     cause: 'the broker gives clients an address at which they do not find it.',
     why: 'clients cannot read or write the partitions that this broker leads.',
-    cure: () => run(APPLY),
+    fix: () => run(APPLY),
   },
   'disk-full': {
     severity: 'critical',
     cause: 'records or other files fill the disk.',
     why: 'records are refused, and the broker cannot save its own files either.',
-    cure: (on) =>
+    fix: (on) =>
       fix`[[${on} df -h]]; enlarge the volume or free some space, but remove no files of partitions; then: [[${on} 'sudo systemctl reset-failed quorum broker; sudo systemctl start quorum broker']]`,
   },
   'disk-below-reserve': {
     severity: 'critical',
     cause: 'records or other files fill the disk. The last free space is reserved for the cluster itself.',
     why: 'a partition refuses records while none of its in-sync replicas has space. Deletes still work.',
-    cure: () => say(MAKE_ROOM),
+    fix: () => say(MAKE_ROOM),
   },
   'disk-fills': {
     severity: 'warning',
     cause: 'topics are growing, and their retention allows more data than the disk can hold.',
     why: 'when only the reserve is left, other brokers lead its partitions. If none of them has space, records are refused.',
-    cure: () => say(MAKE_ROOM),
+    fix: () => say(MAKE_ROOM),
   },
   'disk-nearly-full': {
     severity: 'warning',
     cause: 'records or other files fill the file system.',
     why: 'a burst of records, or a replica that is moved here, can fill it.',
-    cure: (on) => run(`${on} sudo du -xh --max-depth=1 /home/kafka | sort -h | tail`),
+    fix: (on) => run(`${on} sudo du -xh --max-depth=1 /home/kafka | sort -h | tail`),
   },
   'inodes-nearly-used': {
     severity: 'warning',
     cause: 'very many segments or other small files.',
     why: 'without free inodes the broker cannot create segments, even if there is free space.',
-    cure: (on) => run(`${on} df -i /home/kafka/logs`),
+    fix: (on) => run(`${on} df -i /home/kafka/logs`),
   },
   'disk-read-only': {
     severity: 'critical',
     cause:
       '/etc/fstab or somebody has mounted it so, or the kernel has after an error. If dmesg shows I/O errors, replace the disk (docs/runbooks/disks.md).',
     why: 'the broker cannot write records, so its partitions have one replica fewer.',
-    cure: (on) => run(`${on} findmnt --options ro`),
+    fix: (on) => run(`${on} findmnt --options ro`),
   },
   'disk-failing': {
     severity: 'critical',
     symptomOf: 'broker',
     cause: 'a file of the logs was deleted or belongs to another user, or the disk fails.',
     why: 'the log directory is offline, and its partitions have one replica fewer.',
-    cure: (_on, { id }) =>
+    fix: (_on, { id }) =>
       fix`the broker's log names the file and the error: [[${LOGS} --node ${id}]]; remove the cause, then: [[${PROVISION} restart --node ${id}]]`,
   },
   'disk-stalled': {
@@ -191,19 +190,19 @@ const ENTRIES = {
     cause:
       'it completed no writes for several seconds. The volume has a fault or is overloaded, or a snapshot froze it.',
     why: 'clients wait for several seconds until other brokers take over. The broker comes back by itself when the disk works.',
-    cure: (on) => fix`[[${on} sudo journalctl --dmesg --lines=50]]; docs/runbooks/disks.md has more`,
+    fix: (on) => fix`[[${on} sudo journalctl --dmesg --lines=50]]; docs/runbooks/disks.md has more`,
   },
   'records-damaged': {
     severity: 'critical',
     cause: 'the disk has damaged records, and no other replica has delivered them.',
     why: 'no other replica has delivered these records. Consumers and new replicas stop there with CORRUPT_MESSAGE.',
-    cure: () => say('follow docs/runbooks/damaged-records.md'),
+    fix: () => say('follow docs/runbooks/damaged-records.md'),
   },
   'records-lost': {
     severity: 'critical',
     cause: 'their files were removed from all replicas.',
     why: 'consumers continue after these offsets.',
-    cure: () =>
+    fix: () =>
       say(
         'restore the records from the bucket, or produce them again: docs/runbooks/removed-files.md#records-are-lost',
       ),
@@ -212,143 +211,143 @@ const ENTRIES = {
     severity: 'warning',
     cause: 'files were removed from a log directory.',
     why: 'these records have one copy fewer.',
-    cure: () => say('follow docs/runbooks/removed-files.md'),
+    fix: () => say('follow docs/runbooks/removed-files.md'),
   },
   'disk-damages': {
     severity: 'warning',
     cause: 'the disk or the memory damaged records after they were written.',
     why: 'the broker repairs damaged records from another replica. If the damage continues, no good copy may be left.',
-    cure: (on) =>
+    fix: (on) =>
       fix`[[${on} 'sudo grep damaged /home/kafka/kafka/kafka.log | tail -n 5; sudo dmesg --level=err,warn | tail']]; replace the disk if that shows errors or further damage. While this alert is open, further damage sends no message`,
   },
   'clock-apart': {
     severity: 'warning',
     cause: 'most likely NTP does not run, or cannot reach its servers.',
     why: 'record timestamps, retention, certificate checks and log times differ between the nodes.',
-    cure: (on) => run(`${on} 'sudo timedatectl set-ntp true; timedatectl timesync-status'`),
+    fix: (on) => run(`${on} 'sudo timedatectl set-ntp true; timedatectl timesync-status'`),
   },
   'clock-jumped': {
     severity: 'notice',
     cause: 'the machine was off or suspended, or somebody set its clock.',
     why: 'records that only look old because of the jump are kept for three days, or until other brokers confirm the time.',
-    cure: (on) =>
+    fix: (on) =>
       fix`[[${on} timedatectl]]; if the clock is wrong, correct it; if it is right, there is nothing to do`,
   },
   'certificate-expires': {
     severity: 'warning',
     cause: 'every certificate expires. Generated certificates are valid for 825 days.',
     why: 'once it has expired, new connections with it fail.',
-    cure: () => run(`${PROVISION} rotate-certs`),
+    fix: () => run(`${PROVISION} rotate-certs`),
   },
   'authority-expires': {
     severity: 'warning',
     cause: 'every CA expires. Generated CAs are valid for ten years.',
     why: 'once it has expired, every certificate that it signed is refused, even a new one.',
-    cure: () => run(`${PROVISION} rotate-certs --new-ca`),
+    fix: () => run(`${PROVISION} rotate-certs --new-ca`),
   },
   'certificate-missing': {
     severity: 'warning',
     cause: 'the settings name the file, but it does not exist.',
     why: 'a service that needs the file cannot start, also not after a crash or a reboot.',
-    cure: (_on, node) => run(repairCertificates(node)),
+    fix: (_on, node) => run(repairCertificates(node)),
   },
   'keystore-unreadable': {
     severity: 'warning',
     cause: 'the file is missing, damaged or not readable by the user kafka, or its password is wrong.',
     why: 'a running broker keeps its old certificates, but no broker starts with this file.',
-    cure: (_on, node) =>
+    fix: (_on, node) =>
       fix`if the file is your own, correct it on the node. In any case: [[${repairCertificates(node)}]]`,
   },
   'topic-key-missing': {
     severity: 'critical',
     cause: "the key's file was deleted or replaced, or the key service is unavailable or refuses the broker.",
     why: 'where this node leads, clients cannot read or write the topic. Data keys in memory still work, so do not restart anything.',
-    cure: () => run(`${PROVISION} master-key NAME`),
+    fix: () => run(`${PROVISION} master-key NAME`),
   },
   'certificate-other-address': {
     severity: 'notice',
     cause: 'the certificate was issued for other names, or the address of the node has changed.',
     why: 'clients that check the address refuse to connect. Most clients do.',
-    cure: () => fix`if the certificate is your own, get one with that address. Otherwise: [[${APPLY}]]`,
+    fix: () => fix`if the certificate is your own, get one with that address. Otherwise: [[${APPLY}]]`,
   },
   'security-not-enforced': {
     severity: 'warning',
     cause:
       'secure stopped halfway, or somebody has changed security.optional.listeners or server.properties.',
     why: 'clients can connect without TLS and without authentication.',
-    cure: () => run(`${PROVISION} secure --require`),
+    fix: () => run(`${PROVISION} secure --require`),
   },
   'security-unfinished': {
     severity: 'notice',
     cause: 'secure is running or stopped halfway, or somebody has changed security.optional.listeners.',
     why: 'some brokers refuse clients that other brokers accept.',
-    cure: () => run(`${PROVISION} secure`),
+    fix: () => run(`${PROVISION} secure`),
   },
   'oauth-keys-unreachable': {
     severity: 'warning',
     cause: 'the identity provider is down, or the node cannot reach it or does not trust its certificate.',
     why: 'the broker refuses tokens that are signed with a key that it does not have.',
-    cure: () =>
+    fix: () =>
       fix`check oauth and proxy in cluster.yaml. This tries the provider from each node, and prints why it fails: [[${APPLY}]]`,
   },
   'quorum-full': {
     severity: 'critical',
     cause: 'its database has reached its quota (quota-backend-bytes) and raised the alarm NOSPACE.',
     why: 'the metadata cannot change: no leader can be elected, and no topic created or altered.',
-    cure: (on) => run(`${on} sudo systemctl start quorum-defrag`),
+    fix: (on) => run(`${on} sudo systemctl start quorum-defrag`),
   },
   'quorum-corrupt': {
     severity: 'critical',
     cause: 'the members have different data, or one of them has a file that cannot be read.',
     why: 'that member does not start, or the quorum refuses every change and no leader can be elected.',
-    cure: () =>
+    fix: () =>
       fix`see ${QUORUM_RUNBOOK}, "A member has different data than the others"; to save the metadata as it is now: [[${PROVISION} backup]]`,
   },
   'quorum-mixed': {
     severity: 'critical',
     cause: 'members of different clusters have each other’s addresses, or a data folder was swapped.',
     why: 'the member cannot join, and a broker that asks it gets the metadata of another cluster.',
-    cure: () => fix`[[${PROVISION} plan]]; see also docs/runbooks/meta-properties.md`,
+    fix: () => fix`[[${PROVISION} plan]]; see also docs/runbooks/meta-properties.md`,
   },
   'quorum-reset': {
     severity: 'critical',
     cause: 'most likely its data folders were emptied or swapped.',
     why: 'running brokers still serve clients, so do not stop any. A broker that starts now finds no cluster. The metadata cannot change.',
-    cure: () => run(`${PROVISION} recover-quorum`),
+    fix: () => run(`${PROVISION} recover-quorum`),
   },
   'quorum-data-lost': {
     severity: 'warning',
     cause:
       'its files were deleted or damaged, its disk was replaced, or the member was removed from the quorum.',
     why: 'the quorum lacks this vote, and stops without a majority of its members. Its data contains no records.',
-    cure: (_on, { id }) => run(`${PROVISION} replace-node --node ${id}`),
+    fix: (_on, { id }) => run(`${PROVISION} replace-node --node ${id}`),
   },
   'quorum-down': {
     severity: 'warning',
     cause: 'the service was stopped or has exited.',
     why: 'the quorum lacks this vote, and stops without a majority of its members.',
-    cure: (on) => run(`${on} 'sudo systemctl reset-failed quorum; sudo systemctl start quorum'`),
+    fix: (on) => run(`${on} 'sudo systemctl reset-failed quorum; sudo systemctl start quorum'`),
   },
   'quorum-without-majority': {
     severity: 'critical',
     symptomOf: 'quorum',
     cause: 'most members are down, cut off from each other, or without their data.',
     why: 'no leader can be elected and no topic changed. A partition accepts writes only while all its in-sync replicas run, so do not stop any broker.',
-    cure: (on) => run(`${on} sudo tail -n 20 /home/kafka/kafka/quorum.log`),
+    fix: (on) => run(`${on} sudo tail -n 20 /home/kafka/kafka/quorum.log`),
   },
   'quorum-member-unwell': {
     severity: 'warning',
     symptomOf: 'quorum',
     cause: 'it is starting, cut off from the others, or behind.',
     why: 'the quorum lacks this vote, and stops without a majority of its members.',
-    cure: (on) => run(`${on} sudo tail -n 50 /home/kafka/kafka/quorum.log`),
+    fix: (on) => run(`${on} sudo tail -n 50 /home/kafka/kafka/quorum.log`),
   },
   'quorum-nearly-full': {
     severity: 'warning',
     cause:
       'a lot of history since the last compaction, space that only defragmentation frees, or another program that writes to it.',
     why: 'once it reaches its quota, the metadata cannot change.',
-    cure: () =>
+    fix: () =>
       say(
         `compact and defragment it, which keeps all current metadata: see ${QUORUM_RUNBOOK}, "The quorum is full"`,
       ),
@@ -358,39 +357,39 @@ const ENTRIES = {
     cause:
       'most likely it was restored from a backup while brokers ran. The brokers put back the newer state that they knew.',
     why: 'topics created after the backup are gone, and settings are as they were in the backup.',
-    cure: () => say(`see ${QUORUM_RUNBOOK}, "The quorum went back to an earlier state"`),
+    fix: () => say(`see ${QUORUM_RUNBOOK}, "The quorum went back to an earlier state"`),
   },
   'quorum-slow': {
     severity: 'notice',
     cause:
       'the disk of /home/kafka/quorum syncs slowly or is busy with other work, the CPU is overloaded, or the network drops packets.',
     why: 'leader elections, topic changes and broker sessions wait for it.',
-    cure: () => run(`${PROVISION} self-test`),
+    fix: () => run(`${PROVISION} self-test`),
   },
   'quorum-versions': {
     severity: 'warning',
     cause: 'an upgrade or a rollback is running, or stopped halfway.',
     why: 'the quorum can only use what its oldest version supports.',
-    cure: () => ROLLBACK,
+    fix: () => ROLLBACK,
   },
   'out-of-memory': {
     severity: 'critical',
     cause:
       'the service used more memory than its limit (memoryMiB in cluster.yaml), or than the machine has.',
     why: 'the kernel kills it. Each time it starts again, it must first recover its logs.',
-    cure: () => fix`raise memoryMiB in cluster.yaml, then: [[${APPLY}]]`,
+    fix: () => fix`raise memoryMiB in cluster.yaml, then: [[${APPLY}]]`,
   },
   'heap-exhausted': {
     severity: 'critical',
     cause: 'the broker’s heap (40 % of broker.memoryMiB) was full.',
     why: 'the broker exits. When it starts again, it must first recover its logs.',
-    cure: () => fix`raise broker.memoryMiB in cluster.yaml, then: [[${APPLY}]]`,
+    fix: () => fix`raise broker.memoryMiB in cluster.yaml, then: [[${APPLY}]]`,
   },
   'files-exhausted': {
     severity: 'critical',
     cause: 'the process has reached its limit of open files and connections (LimitNOFILE).',
     why: 'connections are refused and segments cannot be opened.',
-    cure: (on) =>
+    fix: (on) =>
       fix`[[${on} 'cat /proc/$(systemctl show --property=MainPID --value broker)/limits']]; then stop any client that leaks connections: [[${on} 'ss -Htn state established']]`,
   },
   'broker-hung': {
@@ -398,27 +397,27 @@ const ENTRIES = {
     cause:
       'its event loop did not respond for 30 s. The disk or the machine stalled, or the broker has a bug.',
     why: 'systemd killed it and starts it again. Meanwhile its replicas are missing.',
-    cure: (on) => fix`[[${on} sudo journalctl --dmesg --lines=50]]; docs/runbooks/units.md has more`,
+    fix: (on) => fix`[[${on} sudo journalctl --dmesg --lines=50]]; docs/runbooks/units.md has more`,
   },
   'wrong-meta-properties': {
     severity: 'critical',
     cause:
       'meta.properties names a different cluster or node. The disk or the quorum is the wrong one, or the machine is a clone.',
     why: 'the broker does not start, because it could mix the records of two clusters.',
-    cure: (_on, { id }) => run(`${PROVISION} recover-meta --node ${id}`),
+    fix: (_on, { id }) => run(`${PROVISION} recover-meta --node ${id}`),
   },
   'kafka-directory': {
     severity: 'critical',
     cause: 'the log directory is from Apache Kafka, whose topics and settings are in KRaft or ZooKeeper.',
     why: 'the broker does not start, because it could serve none of these records. It has not changed them.',
-    cure: () =>
+    fix: () =>
       fix`keep the directory, and run Apache Kafka on it. Give the node an empty one, and copy the topics (docs/mirror.md): [[${PROVISION} mirror start --from old.properties]]`,
   },
   'port-taken': {
     severity: 'critical',
     cause: 'another process listens on a port that the service needs.',
     why: 'the service cannot start.',
-    cure: (on, { id, host }, problem = '') => {
+    fix: (on, { id, host }, problem = '') => {
       const named = /cannot listen on \S+:(\d+)/.exec(problem)?.[1]
       const usual = [
         ...[9091, 9092].flatMap((port) =>
@@ -437,7 +436,7 @@ const ENTRIES = {
     cause:
       'its owner or mode has changed, often because root has copied or edited it. apply repairs this, too.',
     why: 'a service that needs the file cannot start, also not after a crash or a reboot.',
-    cure: (on, { id, host }) => {
+    fix: (on, { id, host }) => {
       const files = host?.access?.unreadable.join(' ') ?? ''
       if (files === '') return run(APPLY)
       return run(
@@ -449,7 +448,7 @@ const ENTRIES = {
     severity: 'critical',
     cause: 'the user kafka may not use a file or folder, often because it was copied or restored as root.',
     why: 'the service cannot start, or takes a log directory offline.',
-    cure: (on) =>
+    fix: (on) =>
       run(
         `${on} 'sudo chown -R kafka:kafka /home/kafka/logs /home/kafka/quorum; sudo systemctl reset-failed quorum broker; sudo systemctl restart quorum broker'`,
       ),
@@ -458,64 +457,64 @@ const ENTRIES = {
     severity: 'critical',
     cause: 'most likely the network gave the machine a different address, or none yet.',
     why: 'the service cannot listen on its address. Meanwhile its replicas are missing.',
-    cure: (on, { id }) =>
+    fix: (on, { id }) =>
       fix`[[${on} ip -brief address]]; give the machine its address from cluster.yaml again, or keep the new one: [[${PROVISION} set-address ${id} NEW_ADDRESS]] (docs/runbooks/address.md)`,
   },
   'wrong-setting': {
     severity: 'critical',
     cause: 'the broker cannot start with one of its settings.',
     why: 'its replicas are missing. Other brokers with this setting may fail at their next start.',
-    cure: () => fix`correct it in cluster.yaml (broker.settings), then: [[npm run provision]]`,
+    fix: () => fix`correct it in cluster.yaml (broker.settings), then: [[npm run provision]]`,
   },
   'settings-damaged': {
     severity: 'critical',
     cause: 'a file in /home/kafka/kafka/config was deleted, or edited on the host.',
     why: 'the service cannot start.',
-    cure: () => run(APPLY),
+    fix: () => run(APPLY),
   },
   'unit-overridden': {
     severity: 'critical',
     cause: 'most likely a drop-in file, which somebody has added to the unit. apply leaves such files alone.',
     why: 'the service cannot start.',
-    cure: (on) => run(`${on} systemctl cat quorum broker`),
+    fix: (on) => run(`${on} systemctl cat quorum broker`),
   },
   'release-damaged': {
     severity: 'critical',
     cause: 'files of the release were deleted or changed on the host, or the disk has damaged them.',
     why: 'the service cannot start.',
-    cure: () => run(APPLY),
+    fix: () => run(APPLY),
   },
   'release-broken': {
     severity: 'critical',
     cause: 'possibly the release on this node, because other nodes have a different one.',
     why: 'its replicas are missing, and an upgrade cannot continue.',
-    cure: () => run(`${PROVISION} rollback`),
+    fix: () => run(`${PROVISION} rollback`),
   },
   'volume-locked': {
     severity: 'critical',
     cause: "the host's key fits, but the volume was attached too late, or somebody has closed it.",
     why: 'the broker does not start without its records (docs/security/encryption-at-rest.md, "The volume did not open").',
-    cure: () => run(APPLY),
+    fix: () => run(APPLY),
   },
   'volume-not-mounted': {
     severity: 'critical',
     cause: 'the data volume is not attached, was attached too late, or its file system could not be mounted.',
     why: 'the broker does not start without its records (docs/runbooks/units.md). Meanwhile its replicas are missing.',
-    cure: (on) =>
+    fix: (on) =>
       fix`[[${on} 'sudo mount /home/kafka/logs && sudo systemctl start broker']]; if that fails: [[${DOCTOR}]]`,
   },
   'broker-down': {
     severity: 'critical',
     cause: 'it was stopped, or was not started after a boot.',
     why: 'its replicas are missing. Partitions without another in-sync replica are unavailable.',
-    cure: start,
+    fix: start,
   },
   'broker-not-registered': {
     severity: 'critical',
     symptomOf: 'broker',
     cause: 'it is starting or recovering its logs, or it cannot reach the quorum.',
     why: 'it neither leads nor follows partitions.',
-    cure: (on) => run(`${on} sudo tail -n 50 /home/kafka/kafka/kafka.log`),
+    fix: (on) => run(`${on} sudo tail -n 50 /home/kafka/kafka/kafka.log`),
   },
   'extra-broker-missing': {
     severity: 'critical',
@@ -523,7 +522,7 @@ const ENTRIES = {
     cause:
       "it has ended, is starting, or cannot reach the quorum. The node's first broker starts it again when it ends.",
     why: 'it neither leads nor follows partitions.',
-    cure: (_on, { id }) =>
+    fix: (_on, { id }) =>
       fix`[[${LOGS} --node ${id}]]; if it does not come back: [[${PROVISION} restart --node ${id}]]`,
   },
   'broker-silent': {
@@ -532,147 +531,147 @@ const ENTRIES = {
     cause:
       'it is overloaded, the network is slow on its node or on that of the console, a firewall blocks its port, or it gives clients a wrong address.',
     why: 'clients may not reach the partitions that it leads either.',
-    cure: () => run(DOCTOR),
+    fix: () => run(DOCTOR),
   },
   'extra-broker-restarted': {
     severity: 'warning',
     cause: "its process exited, was killed or hung, and the node's first broker started it again.",
     why: 'each time, its partitions get other leaders, and it must recover its logs. One restart is harmless.',
-    cure: (_on, { id }) => fix`[[${LOGS} --node ${id}]]; docs/runbooks/units.md has more`,
+    fix: (_on, { id }) => fix`[[${LOGS} --node ${id}]]; docs/runbooks/units.md has more`,
   },
   'extra-broker-beyond': {
     severity: 'warning',
     cause:
       "the number was lowered while the broker's folder still had partitions. The node runs it so that they stay online.",
     why: "the node's memory is sized for fewer brokers, so the service can reach its limit.",
-    cure: (_on, { host }) => run(`${PROVISION} set-brokers ${host?.processes ?? 1}`),
+    fix: (_on, { host }) => run(`${PROVISION} set-brokers ${host?.processes ?? 1}`),
   },
   'release-missing': {
     severity: 'critical',
     cause: 'the host was never provisioned, or its release was removed.',
     why: 'no service can start on it.',
-    cure: () => run(APPLY),
+    fix: () => run(APPLY),
   },
   'releases-mixed': {
     severity: 'warning',
     cause: 'an upgrade or a rollback is running, stopped halfway, or left out a node.',
     why: 'the nodes may behave differently.',
-    cure: () => ROLLBACK,
+    fix: () => ROLLBACK,
   },
   'unit-disabled': {
     severity: 'warning',
     cause: 'it was disabled or masked, or its unit file is missing.',
     why: 'after a reboot, the machine runs without it.',
-    cure: (on) => run(`${on} sudo systemctl enable quorum broker`),
+    fix: (on) => run(`${on} sudo systemctl enable quorum broker`),
   },
   'backup-failed': {
     severity: 'warning',
     cause: 'the message above is the last one of quorum-backup.service.',
     why: 'after a mistake or the loss of the quorum, restore has only older metadata from this node.',
-    cure: (on) => fix`remove the cause, then: [[${on} sudo systemctl start quorum-backup]]`,
+    fix: (on) => fix`remove the cause, then: [[${on} sudo systemctl start quorum-backup]]`,
   },
   'backup-old': {
     severity: 'warning',
     cause: 'the hourly backups fail or hang, or somebody deletes them.',
     why: 'after a mistake or the loss of the quorum, restore has only older metadata from this node.',
-    cure: (on) => run(`${on} 'sudo systemctl restart quorum-backup; sudo journalctl -u quorum-backup -n 5'`),
+    fix: (on) => run(`${on} 'sudo systemctl restart quorum-backup; sudo journalctl -u quorum-backup -n 5'`),
   },
   'bucket-lost': {
     severity: 'critical',
     cause: 'an object of the bucket is missing, or has changed.',
     why: 'these consumers get errors. No disk has the records.',
-    cure: () => say(`delete no object, and follow "Tiered records are lost" in ${BUCKET_RUNBOOK}`),
+    fix: () => say(`delete no object, and follow "Tiered records are lost" in ${BUCKET_RUNBOOK}`),
   },
   'bucket-set-aside': {
     severity: 'warning',
     cause: 'an unclean election, or a start from an old copy of the disks.',
     why: 'the cluster has lost these records. The bucket keeps them only for some days, by default seven.',
-    cure: () => run('npm run provision -- restore --list'),
+    fix: () => run('npm run provision -- restore --list'),
   },
   'bucket-failing': {
     severity: 'warning',
     cause: 'the store cannot be reached, or refuses the brokers.',
     why: NOT_IN_BUCKET,
-    cure: () => say(`remove the cause as ${BUCKET_RUNBOOK} says; the backup then catches up by itself`),
+    fix: () => say(`remove the cause as ${BUCKET_RUNBOOK} says; the backup then catches up by itself`),
   },
   'bucket-behind': {
     severity: 'warning',
     cause: 'it catches up after its start or an outage, or records arrive faster than the store takes them.',
     why: NOT_IN_BUCKET,
-    cure: () => say(`wait while it catches up; if it does not, see ${BUCKET_RUNBOOK}`),
+    fix: () => say(`wait while it catches up; if it does not, see ${BUCKET_RUNBOOK}`),
   },
   'bucket-missed': {
     severity: 'notice',
     cause:
       'retention or a client deleted them while the backup was behind, or they are damaged on all disks.',
     why: 'no restore brings them back.',
-    cure: () => say(`to find the topics, see ${BUCKET_RUNBOOK}`),
+    fix: () => say(`to find the topics, see ${BUCKET_RUNBOOK}`),
   },
   'timer-stopped': {
     severity: 'warning',
     cause: 'it was stopped or disabled, or has failed.',
     why: "the timers check the host, back up the metadata, give the quorum's unused space back, and keep the services' output from filling the disk.",
-    cure: () => run(APPLY),
+    fix: () => run(APPLY),
   },
   'stray-logs': {
     severity: 'notice',
     cause:
       'a topic was deleted or a replica was moved while the broker was down, the metadata was restored from before the topic existed, or files were removed from the folder.',
     why: 'stray logs take disk space, and no client can read them. But one may hold the last copy of its records.',
-    cure: (on) =>
+    fix: (on) =>
       fix`keep the *-stray folders until you have checked them as docs/runbooks/removed-files.md#stray-folders says. To list them: [[${on} "sudo find /home/kafka -name '*-stray'"]]`,
   },
   'logrotate-missing': {
     severity: 'notice',
     cause: 'the host has no /usr/sbin/logrotate.',
     why: "the services' output grows until it fills the system disk.",
-    cure: (on) => run(`${on} sudo apt-get install logrotate`),
+    fix: (on) => run(`${on} sudo apt-get install logrotate`),
   },
   'reboot-due': {
     severity: 'notice',
     cause: 'an update was installed after the last boot.',
     why: 'updates of the kernel and of system libraries take effect only after a reboot.',
-    cure: () =>
+    fix: () =>
       fix`to reboot one node at a time (docs/runbooks/patches.md): [[${PROVISION} restart --reboot]]`,
   },
   'release-old': {
     severity: 'notice',
     cause: 'its version was published at least 180 days ago.',
     why: "a release has its own Node.js and etcd, which the host's package manager does not patch.",
-    cure: () => fix`get the newest brokerkit (docs/runbooks/patches.md), then: [[${PROVISION} upgrade]]`,
+    fix: () => fix`get the newest brokerkit (docs/runbooks/patches.md), then: [[${PROVISION} upgrade]]`,
   },
   'unit-restarted': {
     severity: 'notice',
     cause: 'the process exited or was killed, and systemd started it again.',
     why: 'one restart is harmless. If the number grows, something is wrong.',
-    cure: () => run(LOGS),
+    fix: () => run(LOGS),
   },
   'no-controller': {
     severity: 'critical',
     symptomOf: 'broker',
     cause: 'no broker runs, or the quorum does not grant a lease.',
     why: 'a partition that loses its leader does not get a new one.',
-    cure: () => run(LOGS),
+    fix: () => run(LOGS),
   },
   'throttle-left': {
     severity: 'notice',
     cause:
       'a move of replicas was interrupted, or kafka-reassign-partitions ran without --verify at its end.',
     why: 'a replica that falls behind, for example in a restart, catches up only at this rate, or never.',
-    cure: () => say('remove the settings *.replication.throttled.rate with kafka-configs'),
+    fix: () => say('remove the settings *.replication.throttled.rate with kafka-configs'),
   },
   'partitions-offline': {
     severity: 'critical',
     cause: 'their in-sync replicas are down or offline, or no controller has elected one yet.',
     why: 'clients cannot read or write them.',
-    cure: () => say('start the brokers that were in sync; if they are lost, see docs/runbooks/alarms.md'),
+    fix: () => say('start the brokers that were in sync; if they are lost, see docs/runbooks/alarms.md'),
   },
   'partitions-under-min-isr': {
     severity: 'critical',
     symptomOf: 'broker',
     cause: BEHIND,
     why: 'writes with acks=all are refused.',
-    cure: () =>
+    fix: () =>
       fix`wait until the replicas are in sync: [[${PROVISION} status]]; if they stay behind: [[${LOGS}]]`,
   },
   'partitions-under-replicated': {
@@ -680,14 +679,14 @@ const ENTRIES = {
     symptomOf: 'broker',
     cause: BEHIND,
     why: 'if one more broker fails, partitions may become unavailable.',
-    cure: () => fix`check again in a minute: [[${PROVISION} status]]; if nothing has changed: [[${LOGS}]]`,
+    fix: () => fix`check again in a minute: [[${PROVISION} status]]; if nothing has changed: [[${LOGS}]]`,
   },
   'replicas-on-one-node': {
     severity: 'warning',
     cause:
       'they were assigned while the brokers did not show that they share a node, or the metadata was edited.',
     why: 'the loss of that node takes both replicas at once.',
-    cure: () =>
+    fix: () =>
       say(
         'move one of them to another node with kafka-reassign-partitions: see docs/runbooks/units.md, "Two replicas on one node"',
       ),
@@ -696,62 +695,62 @@ const ENTRIES = {
     severity: 'notice',
     cause: 'set-brokers is running or stopped halfway, or the number of brokers was changed without it.',
     why: "the brokers do not share the work evenly, so some of the nodes' cores stay unused.",
-    cure: () => run(`${PROVISION} set-brokers N`),
+    fix: () => run(`${PROVISION} set-brokers N`),
   },
   'unclean-election': {
     severity: 'notice',
     cause:
       'unclean.leader.election.enable or a manual election let a replica become leader that was not in sync.',
     why: 'acknowledged records may be lost.',
-    cure: () => say('compare the records with the logs of the producers; see docs/runbooks/alarms.md'),
+    fix: () => say('compare the records with the logs of the producers; see docs/runbooks/alarms.md'),
   },
   'leaders-changed': {
     severity: 'warning',
     symptomOf: 'broker',
     cause: 'its broker was briefly unavailable, was too slow for the quorum, or is short of disk space.',
     why: 'clients had to find the new leaders. Once is harmless. If it happens again, something is wrong.',
-    cure: (_on, { id }) => run(`${LOGS} --node ${id}`),
+    fix: (_on, { id }) => run(`${LOGS} --node ${id}`),
   },
   'heap-fills': {
     severity: 'warning',
     symptomOf: 'broker',
     cause: 'clients keep adding transactional ids, producers, groups or partitions.',
     why: 'with a full heap the broker exits. It loads the same state at its next start, so it may exit again.',
-    cure: () =>
+    fix: () =>
       fix`stop the client that adds them. For a larger heap, raise broker.memoryMiB in cluster.yaml, then: [[${APPLY}]]`,
   },
   'state-nearly-full': {
     severity: 'warning',
     cause: 'the broker keeps each entry until it expires, and entries are added faster than they expire.',
     why: 'at its limit, the broker accepts no new entries.',
-    cure: () => say('see docs/sizing.md, "What clients leave behind"'),
+    fix: () => say('see docs/sizing.md, "What clients leave behind"'),
   },
   'canary-fails': {
     severity: 'critical',
     symptomOf: 'broker',
     cause: 'a setting, the network or a disk is at fault, on this node or on a follower.',
     why: 'the canary does what a new client does, so your clients most likely fail too.',
-    cure: () => run(LOGS),
+    fix: () => run(LOGS),
   },
   'clients-refused': {
     severity: 'warning',
     symptomOf: 'broker',
     cause: "the client's settings do not fit the cluster.",
     why: 'these requests have failed for a minute or more, so retries do not help.',
-    cure: () => run(LOGS),
+    fix: () => run(LOGS),
   },
   'canary-slow': {
     severity: 'warning',
     symptomOf: 'broker',
     cause: 'a disk, a CPU or the network is overloaded, on this node or on a follower.',
     why: 'your clients most likely wait as long.',
-    cure: () => run(LOGS),
+    fix: () => run(LOGS),
   },
   'clients-throttled': {
     severity: 'notice',
     cause: 'the client exceeds its quota.',
     why: 'the client is slower than it wants to be. That may be what you want.',
-    cure: () =>
+    fix: () =>
       say(
         'to see the quotas, use kafka-configs --describe with --entity-type users, and with --entity-type clients',
       ),
@@ -760,102 +759,101 @@ const ENTRIES = {
     severity: 'warning',
     cause: "the producer's timestamps are older than retention.ms.",
     why: 'the writes succeed, but consumers that do not read at once never get these records.',
-    cure: () => say("correct the producer's timestamps, or raise retention.ms"),
+    fix: () => say("correct the producer's timestamps, or raise retention.ms"),
   },
   'state-topic-deletes': {
     severity: 'warning',
     cause: 'the setting was changed, or a restore has lost it. The brokers create the topic with compact.',
     why: 'retention deletes old commits and transactions. After the next change of its coordinator, a group can lose its offsets.',
-    cure: () => say('set cleanup.policy=compact with kafka-configs'),
+    fix: () => say('set cleanup.policy=compact with kafka-configs'),
   },
   'single-replica': {
     severity: 'notice',
     cause: 'the replication factor is 1.',
     why: 'such a partition is offline while its node restarts, and is lost with its disk.',
-    cure: () => say('if the records matter, add replicas with kafka-reassign-partitions'),
+    fix: () => say('if the records matter, add replicas with kafka-reassign-partitions'),
   },
   'rack-holds-quorum': {
     severity: 'notice',
     cause: 'the nodes are not spread evenly over three racks or availability zones.',
     why: 'if it fails, the quorum has no majority, and writes stop.',
-    cure: () => say('add a node in another rack, then remove one of these (docs/runbooks/nodes.md)'),
+    fix: () => say('add a node in another rack, then remove one of these (docs/runbooks/nodes.md)'),
   },
   'no-spare-replica': {
     severity: 'notice',
     cause: 'min.insync.replicas is not lower than the replication factor.',
     why: 'writes with acks=all fail while one of these nodes is down. So upgrade and restart refuse to begin.',
-    cure: () =>
-      say('add a replica with kafka-reassign-partitions, or lower min.insync.replicas of the topic'),
+    fix: () => say('add a replica with kafka-reassign-partitions, or lower min.insync.replicas of the topic'),
   },
   'transaction-open': {
     severity: 'warning',
     cause: 'its producer has neither committed nor aborted it.',
     why: 'consumers with isolation.level=read_committed get no later record of its partitions, from any producer.',
-    cure: () => say('read the log of the producer'),
+    fix: () => say('read the log of the producer'),
   },
   'group-missed': {
     severity: 'critical',
     cause: 'retention or a DeleteRecords request deleted them before the group had committed them.',
     why: 'the group never gets these records. With auto.offset.reset=latest, its consumers also skip the records that are left.',
-    cure: () => say('start its consumers, or make them faster'),
+    fix: () => say('start its consumers, or make them faster'),
   },
   'group-near-retention': {
     severity: 'warning',
     cause: 'the group is stalled, or is too slow for the retention of the topic.',
     why: 'retention deletes records whether the group has read them or not.',
-    cure: () => say('raise the retention of the topic; then start the consumers, or make them faster'),
+    fix: () => say('raise the retention of the topic; then start the consumers, or make them faster'),
   },
   'group-unclear': {
     severity: 'notice',
     cause:
       'not known. Possibly nobody wants these records, or a consumer has failed before the console saw a commit.',
     why: 'no alert comes for these records.',
-    cure: () => say('if the group should read them, look at its consumers'),
+    fix: () => say('if the group should read them, look at its consumers'),
   },
   'group-beyond-end': {
     severity: 'warning',
     cause:
       'the topic was deleted and created again, its log was truncated, or a client has committed a wrong offset.',
     why: 'its next consumer goes where auto.offset.reset says, or skips the records up to that offset. Its lag shows as 0.',
-    cure: () => say('stop its consumers, and set its offsets to where it should resume'),
+    fix: () => say('stop its consumers, and set its offsets to where it should resume'),
   },
   'queue-dead-letters-fail': {
     severity: 'warning',
     cause: 'the topic of its dead letters is missing, or accepts no records.',
     why: 'these records stay in the queue, and soon hold back all later ones. The broker keeps trying.',
-    cure: () => say('repair the topic of its dead letters (docs/runbooks/queues.md)'),
+    fix: () => say('repair the topic of its dead letters (docs/runbooks/queues.md)'),
   },
   'queue-blocked': {
     severity: 'warning',
     cause: 'one record keeps failing, or takes long.',
     why: 'workers get no record that is more than share.partition.max.record.locks offsets after it.',
-    cure: () => say('make the workers finish that record or reject it (docs/runbooks/queues.md)'),
+    fix: () => say('make the workers finish that record or reject it (docs/runbooks/queues.md)'),
   },
   'queue-discards': {
     severity: 'warning',
     cause:
       'its workers rejected them, or they reached share.delivery.count.limit. The group has no topic for dead letters.',
     why: 'the group never gets these records again, and nothing says which they were.',
-    cure: () => say('give the group a topic for dead letters (docs/runbooks/queues.md)'),
+    fix: () => say('give the group a topic for dead letters (docs/runbooks/queues.md)'),
   },
   'group-still': {
     severity: 'warning',
     cause: 'a consumer hangs, keeps failing on the same record, or does not commit.',
     why: 'its records are waiting. Once retention deletes them, the group has lost them.',
-    cure: () => say('read the log of the consumer'),
+    fix: () => say('read the log of the consumer'),
   },
   'group-late': {
     severity: 'warning',
     cause: 'records arrive faster than its consumers process them.',
     why: 'its results get later and later. Once retention deletes unread records, the group has lost them.',
-    cure: () => say('add consumers, up to one for each partition, or make them faster'),
+    fix: () => say('add consumers, up to one for each partition, or make them faster'),
   },
   'worker-down': {
     severity: 'warning',
     symptomOf: 'connect',
     cause: 'connect.service was stopped, has exited, or cannot reach the brokers.',
     why: 'the other workers must take its tasks, and need memory for them.',
-    cure: (_on, { id }) =>
+    fix: (_on, { id }) =>
       fix`[[${PROVISION} restart --unit connect --node ${id}]]; if that does not help: [[${LOGS} --unit connect --node ${id}]]`,
   },
   'service-down': {
@@ -863,142 +861,142 @@ const ENTRIES = {
     symptomOf: 'service',
     cause: 'the service was stopped, has exited, or cannot reach the brokers.',
     why: 'the brokers do not need it. The other nodes must do the work of this service.',
-    cure: () => run(`${PROVISION} apply`),
+    fix: () => run(`${PROVISION} apply`),
   },
   'schemas-unreadable': {
     severity: 'warning',
     cause: 'most likely another program has written to the topic _schemas.',
     why: 'the registry serves the schemas that it has, but accepts no new ones. The record may be a schema that clients need.',
-    cure: () => run(`${PROVISION} doctor`),
+    fix: () => run(`${PROVISION} doctor`),
   },
   'mirror-late-writes': {
     severity: 'critical',
     cause: 'most likely a client still has the address of the source.',
     why: 'the mirror no longer copies the topic, so consumers in one cluster never get the records written to the other.',
-    cure: () => run(`${PROVISION} mirror status`),
+    fix: () => run(`${PROVISION} mirror status`),
   },
   'mirror-stopped': {
     severity: 'warning',
     cause: 'its process has ended, or it cannot read its notes from this cluster.',
     why: 'a fail-over loses what is not copied. Retention at the source may remove it too.',
-    cure: () => run(`${LOGS} --unit mirror`),
+    fix: () => run(`${LOGS} --unit mirror`),
   },
   'mirror-behind': {
     severity: 'warning',
     cause:
       'the source gets records faster than the mirror copies them, or the mirror is catching up after a stop.',
     why: 'a fail-over loses the records that are not here yet, and a cut-over must wait for them.',
-    cure: () => run(`${PROVISION} mirror status`),
+    fix: () => run(`${PROVISION} mirror status`),
   },
   'connector-failed': {
     severity: 'warning',
     cause: "the connector's own message is shown above.",
     why: 'a failed task copies nothing. Unless its message says otherwise, it tries again at least every 5 minutes, from its stored offsets.',
-    cure: () => run(`${LOGS} --unit connect`),
+    fix: () => run(`${LOGS} --unit connect`),
   },
   'connector-drift': {
     severity: 'warning',
     cause:
       'the source has changed in a way that its records do not show, or a setting does not fit the database.',
     why: 'the connector runs, but a copy may differ from its source. The warning says what to do.',
-    cure: () => run(`${LOGS} --unit connect`),
+    fix: () => run(`${LOGS} --unit connect`),
   },
   'connector-stalled': {
     severity: 'warning',
     symptomOf: 'connect',
     cause: 'the other system does not answer, or a lock or an open transaction holds the task up.',
     why: 'the task counts as running, but copies nothing.',
-    cure: () => run(`${LOGS} --unit connect`),
+    fix: () => run(`${LOGS} --unit connect`),
   },
   'connector-bad-records': {
     severity: 'warning',
     cause: 'records cannot be converted or are refused, and the connector has errors.tolerance=all.',
     why: 'the destination lacks these records. The finding ends an hour after the last bad record.',
-    cure: () => run(`${LOGS} --unit connect`),
+    fix: () => run(`${LOGS} --unit connect`),
   },
   'connector-retains-log': {
     severity: 'warning',
     cause:
       'the connector is paused, has failed, takes a snapshot or is too slow; or a transaction stays open.',
     why: 'Postgres keeps its WAL for the slot. It stops when its disk is full.',
-    cure: () => run(`${PROVISION} status`),
+    fix: () => run(`${PROVISION} status`),
   },
   'check-failed': {
     severity: 'warning',
     cause: 'the check cannot get its data, or brokerkit has a bug.',
     why: 'problems in this area are not found, and their alerts do not end. The other checks continue.',
-    cure: () => say('if the error does not explain it, report it as a bug'),
+    fix: () => say('if the error does not explain it, report it as a bug'),
   },
   'console-down': {
     severity: 'notice',
     symptomOf: 'console',
     cause: 'console.service was stopped, has exited, or hangs.',
     why: 'clients do not need the console. This node serves no web UI, and no alert covers its services, certificates and backups.',
-    cure: (_on, { id }) =>
+    fix: (_on, { id }) =>
       fix`[[${PROVISION} start --node ${id}]]; if it ends again: [[${LOGS} --unit console --node ${id}]]`,
   },
   'console-cut-off': {
     severity: 'notice',
     cause: 'a firewall or a network fault between the nodes, or an overloaded console.',
     why: 'the consoles cannot agree on which of them sends an alert, so it may come twice.',
-    cure: () =>
+    fix: () =>
       fix`open TCP port 9405, or ui.neighbourPort of cluster.yaml, between the nodes, and to nobody else. On AWS: [[npm run deploy]]`,
   },
   'channel-broken': {
     severity: 'notice',
     cause: 'its URL or key is wrong, the service is down, or the node cannot reach it.',
     why: 'alerts through this channel come late or never.',
-    cure: () => run(`${PROVISION} alert-test`),
+    fix: () => run(`${PROVISION} alert-test`),
   },
   'open-to-internet': {
     severity: 'notice',
     cause: 'the nodes have public addresses, and clients need neither authentication nor TLS.',
     why: 'without a firewall, anybody can read, change and delete all records.',
-    cure: () =>
+    fix: () =>
       fix`require both (docs/runbooks/secure.md); or open port 9092 in your firewall only to your own clients, then set accept: [public] in cluster.yaml; or give the nodes private addresses: [[${PROVISION} set-address NODE NEW_ADDRESS]]`,
   },
   'kafka-is-root': {
     severity: 'notice',
     cause: 'cluster.yaml has kafkaUser.sudo: true, or had it when the node was made.',
     why: 'anybody who can run a command as kafka can change anything on the machine. Broker and quorum do not need this.',
-    cure: () => fix`set kafkaUser: { sudo: false } in cluster.yaml, then: [[${APPLY}]]`,
+    fix: () => fix`set kafkaUser: { sudo: false } in cluster.yaml, then: [[${APPLY}]]`,
   },
   'client-tls-fails': {
     severity: 'notice',
     cause: "most likely the client's TLS settings do not fit the listener, or it is not a Kafka client.",
     why: 'this client cannot connect. Other clients are not affected.',
-    cure: () => CONNECT,
+    fix: () => CONNECT,
   },
   'client-login-fails': {
     severity: 'notice',
     cause: "most likely the client's SASL settings do not fit the listener.",
     why: 'this client cannot connect. Other clients are not affected.',
-    cure: () => CONNECT,
+    fix: () => CONNECT,
   },
   'client-refused': {
     severity: 'notice',
     cause: 'no ACL allows this, or an ACL denies it.',
     why: 'some clients give up after one refusal, and need a restart once they have the permission.',
-    cure: () => run(`${PROVISION} logs --audit`),
+    fix: () => run(`${PROVISION} logs --audit`),
   },
   'authority-change-unfinished': {
     severity: 'notice',
     cause: 'rotate-certs --new-ca waits for the clients, or was interrupted.',
     why: 'the old CA still opens the quorum. A node that is added or replaced shows clients the new one.',
-    cure: () =>
+    fix: () =>
       fix`once every client has its new settings from connect: [[${PROVISION} rotate-certs --clients-ready]]`,
   },
   'run-unfinished': {
     severity: 'notice',
     cause: 'the run was interrupted, has failed, or is still running.',
     why: 'some nodes may have its changes, and others may not.',
-    cure: () => fix`run the same command again in its checkout, or there: [[${APPLY}]]`,
+    fix: () => fix`run the same command again in its checkout, or there: [[${APPLY}]]`,
   },
   drift: {
     severity: 'notice',
     cause: 'cluster.yaml or brokerkit has changed, or somebody has changed a host.',
     why: 'the hosts are not as cluster.yaml and brokerkit describe them.',
-    cure: () => run(`${PROVISION} plan`),
+    fix: () => run(`${PROVISION} plan`),
   },
 } as const satisfies Readonly<Record<string, Entry>>
 
@@ -1007,7 +1005,7 @@ export const PROBLEM_KINDS = Object.keys(ENTRIES) as readonly ProblemKind[]
 export const KNOWN_PROBLEMS = Object.fromEntries(
   Object.entries<Entry>(ENTRIES).map(([kind, entry]): [string, KnownProblem] => [
     kind,
-    { ...entry, command: (...given) => entry.cure(...given).command },
+    { ...entry, command: (...given) => entry.fix(...given).command },
   ]),
 ) as Readonly<Record<ProblemKind, KnownProblem>>
 

@@ -21,7 +21,7 @@ type Advice = Pick<Finding, 'severity' | 'cause' | 'why'> & Fix
 type Differences = Partial<Record<ProblemKind, Partial<Advice>>>
 
 export function adviceFor({ kind, node, text }: Problem, place: Place): Advice {
-  const { severity, cause, why, cure: usual } = KNOWN_PROBLEMS[kind]
+  const { severity, cause, why, fix: usual } = KNOWN_PROBLEMS[kind]
   const named = node ??
     (place.kind === 'hosts' ? (place.nodes.find(({ host }) => host) ?? place.nodes[0]) : undefined) ?? {
       id: 1,

@@ -6358,7 +6358,8 @@ var import_api16 = require("./client.js");
 
 // streams/runtime/former-default.ts
 init_node_20();
-var [FORMER_DEFAULT, FORMER_ORDER] = ["@0.3", "@0.4"];
+var FORMER_DEFAULT = "@0.3";
+var FORMER_ORDER = "@0.4";
 function withFormerDefault(settings, { subtopologies }, offsets) {
   if (settings.isIdleSet || subtopologies.every(({ order }) => order.sources.size === 0)) return settings;
   const names = markNames(offsets);

@@ -31,7 +31,7 @@ export interface StallsOptions {
   readonly onFailure: (error: Error) => void
   readonly metricsFolder?: string | undefined
   readonly ownsProcess?: boolean
-  readonly surroundings?: { readonly files: Files; readonly deviceWrites?: typeof deviceWrites }
+  readonly context?: { readonly files: Files; readonly deviceWrites?: typeof deviceWrites }
 }
 
 interface Serving {
@@ -58,7 +58,7 @@ export class Stalls {
   #stopLeaving: (() => void) | undefined
 
   constructor(options: StallsOptions) {
-    const { config, clock, surroundings: context, metricsFolder } = options
+    const { config, clock, context, metricsFolder } = options
     const directories = config.logDirs
     this.#options = options
     this.#stallMs = Math.max(LEAST_STALL_MS, neglectedAfterMs(config.get('quorum.session.timeout.ms')))

@@ -42,9 +42,9 @@ export interface MovePlan {
   readonly basis: string
 }
 
-export const planMoves = call<{ wish: MoveRequest }, MovePlan>('moves.plan', 'view')
+export const planMoves = call<{ request: MoveRequest }, MovePlan>('moves.plan', 'view')
 /** `bytesPerSecond` limits what each node sends, and what it receives. Null sets no throttle. */
-export const startMoves = call<{ wish: MoveRequest; basis: string; bytesPerSecond: number | null }, null>(
+export const startMoves = call<{ request: MoveRequest; basis: string; bytesPerSecond: number | null }, null>(
   'moves.start',
   'moves',
 )

@@ -58,21 +58,21 @@ export function moveHandlers({ clock }: Context, snapshot: SnapshotSource, throt
   /** The bytes to copy of each partition of `started`, unless its move was cancelled. */
   let sizes = new Map<string, number | null>()
   return [
-    handler(planMoves, fields({ wish: REQUEST }), async ({ wish }, visit) => {
-      const { plan, nodes } = await makePlan(snapshot.current, wish, visit)
+    handler(planMoves, fields({ request: REQUEST }), async ({ request }, visit) => {
+      const { plan, nodes } = await makePlan(snapshot.current, request, visit)
       if (plan.moves.length === 0 || (await rateOf(visit, nodes)) === null) return plan
       const text =
         'The brokers already have a replication throttle. A throttle for this move replaces it, and is removed at the end.'
       return { ...plan, remarks: [...plan.remarks, { level: 'note' as const, text }] }
     }),
 
-    handler(startMoves, fields({ wish: REQUEST, basis: NAME, bytesPerSecond: RATE }), (input, visit) =>
+    handler(startMoves, fields({ request: REQUEST, basis: NAME, bytesPerSecond: RATE }), (input, visit) =>
       throttle.inTurn(async () => {
-        const { wish, basis, bytesPerSecond } = input
-        const target = wish.of === 'node' ? `node ${wish.node}` : `topic ${wish.topic}`
+        const { request, basis, bytesPerSecond } = input
+        const target = request.of === 'node' ? `node ${request.node}` : `topic ${request.topic}`
         visit.audit({ target })
         const cluster = visit.cluster()
-        const { plan, nodes } = await makePlan(snapshot.current, wish, visit)
+        const { plan, nodes } = await makePlan(snapshot.current, request, visit)
         const { moves } = plan
         if (plan.basis !== basis) throw outOfDate('The replicas or the running nodes have changed')
         if (moves.length === 0) throw new Refusal('invalid', 'This plan moves no replica.')

@@ -17,7 +17,7 @@ interface Position {
   committed: number | null
   member: string | null
   error: string | null
-  picture: OffsetSnapshot | undefined
+  snapshot: OffsetSnapshot | undefined
   /** When the commit was first in a snapshot, by the monotonic clock. */
   committedMs?: number
   /** The start of the log in the last snapshot. */
@@ -97,7 +97,7 @@ export class Group {
         } = answer
         position.committed = startOffset
         position.unfinished = lag
-        position.queue = sameOr(position.picture?.queue, queue)
+        position.queue = sameOr(position.snapshot?.queue, queue)
       }
     }
   }
@@ -125,7 +125,7 @@ export class Group {
     }
   }
 
-  picture(topics: Topics, moment: Moment): GroupSnapshot {
+  snapshot(topics: Topics, moment: Moment): GroupSnapshot {
     const { state, coordinator, error } = this
     // With old commits and new ends, the lag would grow as if the group stood still.
     if (!this.#isFresh && this.#snapshot !== undefined) {
@@ -152,7 +152,7 @@ export class Group {
         const [position, partition] = [positions[index], partitions?.[index]]
         if (position === undefined || partition === undefined) continue
         if (position.committed === null && position.member === null && position.error === null) continue
-        const offset = (position.picture = this.#offsetOf(position, partition, moment))
+        const offset = (position.snapshot = this.#offsetOf(position, partition, moment))
         if (offset.lag !== null) lag = (lag ?? 0) + offset.lag
         if (offset.lagSeconds !== null) lagSeconds = Math.max(lagSeconds ?? 0, offset.lagSeconds)
         offsets.push(offset)
@@ -177,7 +177,7 @@ export class Group {
   }
 
   #offsetOf(position: Position, partition: Partition, moment: Moment): OffsetSnapshot {
-    const { committed, member, picture: former } = position
+    const { committed, member, snapshot: former } = position
     const error = position.error ?? partition.error
     if (former === undefined || former.committed !== committed) {
       position.committedMs = moment.monotonicMs
@@ -256,7 +256,7 @@ export class Group {
     if (topics.partitionsOf(topic)?.[index] === undefined) return undefined
     let positions = this.#positions.get(topic)
     if (positions === undefined) this.#positions.set(topic, (positions = []))
-    return (positions[index] ??= { committed: null, member: null, error: null, picture: undefined })
+    return (positions[index] ??= { committed: null, member: null, error: null, snapshot: undefined })
   }
 
   #each(visit: (position: Position) => void): void {

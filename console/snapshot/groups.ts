@@ -23,7 +23,7 @@ const NOT_FOUND = errorCode('GROUP_ID_NOT_FOUND')
 const NO_COORDINATOR = reasonOfCode(errorCode('COORDINATOR_NOT_AVAILABLE'))
 
 export class Groups {
-  pictures: ReadonlyMap<string, GroupSnapshot> = new Map()
+  snapshots: ReadonlyMap<string, GroupSnapshot> = new Map()
   /** Whether each coordinator has listed its groups. */
   isWhole = false
   readonly #groups = new Map<string, Group>()
@@ -97,9 +97,9 @@ export class Groups {
         if (!brokers.includes(group.coordinator)) group.error = NO_COORDINATOR
       }
       if (group.missed >= GONE_AFTER_ROUNDS) this.#groups.delete(group.id)
-      else snapshots.set(group.id, group.picture(this.#topics, moment))
+      else snapshots.set(group.id, group.snapshot(this.#topics, moment))
     }
-    this.pictures = sameMapOr(this.pictures, snapshots)
+    this.snapshots = sameMapOr(this.snapshots, snapshots)
   }
 }
 

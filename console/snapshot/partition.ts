@@ -128,7 +128,7 @@ export class Partition {
     this.#weighedEnd = end
   }
 
-  picture(): PartitionSnapshot {
+  snapshot(): PartitionSnapshot {
     if (!this.#isChanged) return this.#snapshot!
     this.#isChanged = false
     const { error } = this

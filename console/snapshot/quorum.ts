@@ -15,7 +15,7 @@ const LOST_AFTER_FAILURES = 2
 const REQUEST = { topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] }
 
 export class Quorum {
-  picture: ClusterSnapshot['quorum'] = null
+  snapshot: ClusterSnapshot['quorum'] = null
   /** The controller's own id, which may be that of an extra broker. */
   controller: number | null = null
   #failures = 0
@@ -36,7 +36,7 @@ export class Quorum {
         }))
         .sort((a, b) => a.id - b.id)
       this.controller = leaderId < 0 ? null : leaderId
-      this.picture = { leader: leaderId < 0 ? null : nodeOfBroker(leaderId, nodes), voters }
+      this.snapshot = { leader: leaderId < 0 ? null : nodeOfBroker(leaderId, nodes), voters }
       this.#failures = 0
     } catch (error) {
       if (error instanceof KafkaError) this.#fail(error)
@@ -45,17 +45,17 @@ export class Quorum {
   }
 
   #fail(error: KafkaError): void {
-    if (isRefusal(error)) this.picture = null
+    if (isRefusal(error)) this.snapshot = null
     // The broker is gone. That says nothing about the quorum.
-    if (this.picture === null || error.error === 'NETWORK_EXCEPTION') return
+    if (this.snapshot === null || error.error === 'NETWORK_EXCEPTION') return
     this.#failures += 1
     if (this.#failures < LOST_AFTER_FAILURES) return
     const lacksOnlyController = error.error === 'NOT_CONTROLLER'
-    const voters = this.picture.voters.map(({ id, isAway }) => ({
+    const voters = this.snapshot.voters.map(({ id, isAway }) => ({
       id,
       isAway: isAway || !lacksOnlyController,
     }))
     this.controller = null
-    this.picture = { leader: null, voters }
+    this.snapshot = { leader: null, voters }
   }
 }

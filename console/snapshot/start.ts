@@ -156,7 +156,7 @@ class Survey implements SnapshotSource {
     if (source === undefined) return
     // Only Kafka with ZooKeeper needs the controller itself, and it has no quorum.
     const controller =
-      (place === 'other' && !this.#quorum.picture && this.#brokers.linkOf(agreed!.controllerId)) || source
+      (place === 'other' && !this.#quorum.snapshot && this.#brokers.linkOf(agreed!.controllerId)) || source
     await this.#limits.trying('Moves of replicas', ON_CLUSTER, () =>
       this.#topics.readMoves(controller.connection('quorum')),
     )
@@ -294,11 +294,11 @@ class Survey implements SnapshotSource {
       isComplete: this.#isComplete,
       controller: this.#controller(),
       nodes: sameJsonOr(former?.nodes ?? [], nodes),
-      topics: this.#topics.pictures(),
+      topics: this.#topics.snapshots(),
       layout: this.#topics.layout,
-      groups: this.#groups.pictures,
+      groups: this.#groups.snapshots,
       ...this.#round,
-      quorum: sameJsonOr(former?.quorum ?? null, this.#quorum.picture),
+      quorum: sameJsonOr(former?.quorum ?? null, this.#quorum.snapshot),
       limits: sameJsonOr(former?.limits ?? [], [...this.#limits.all, ...this.#brokers.limits]),
     })
     return snapshot === former ? former : { ...snapshot, revision: snapshot.revision + 1 }
@@ -306,7 +306,7 @@ class Survey implements SnapshotSource {
 
   /** Apache Kafka with KRaft names a random broker in each Metadata response. Its controller is the leader of the quorum. */
   #controller(): number | null {
-    if (this.#context.settings.place === 'other' && this.#quorum.picture !== null)
+    if (this.#context.settings.place === 'other' && this.#quorum.snapshot !== null)
       return this.#quorum.controller
     const named = this.#brokers.agreed?.controllerId ?? -1
     return named < 0 ? null : named

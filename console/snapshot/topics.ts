@@ -124,7 +124,7 @@ export class Topics {
     if (refusal !== undefined) throw refusal
   }
 
-  pictures(): ReadonlyMap<string, TopicSnapshot> {
+  snapshots(): ReadonlyMap<string, TopicSnapshot> {
     if (this.#changed.size === 0) return this.#snapshots
     const snapshots = new Map(this.#snapshots)
     let isSame = true
@@ -148,7 +148,7 @@ export class Topics {
         isMirrored: settings?.isMirrored,
         partitions: sameListOr(
           former?.partitions,
-          partitions.map((partition) => partition.picture()),
+          partitions.map((partition) => partition.snapshot()),
         ),
       }
       if (sameOr(former, snapshot) === former) continue

@@ -31,7 +31,7 @@ const WITHOUT_CLUSTER =
 
 export class Viewer {
   readonly #sight: Sight
-  #last: { picture: ClusterSnapshot; findings: readonly Finding[]; sums: Sums; view: View } | undefined
+  #last: { snapshot: ClusterSnapshot; findings: readonly Finding[]; sums: Sums; view: View } | undefined
 
   constructor(sight: Sight) {
     this.#sight = sight
@@ -44,14 +44,14 @@ export class Viewer {
       status && this.#sight.cluster
         ? sameOr(shown, { behindSeconds: status.behindSeconds, storedBytes: status.storedBytes })
         : undefined
-    if (last?.picture === snapshot && last.findings === findings && bucket === shown) return last.view
-    const hasSameTopics = last?.picture.topics === snapshot.topics
+    if (last?.snapshot === snapshot && last.findings === findings && bucket === shown) return last.view
+    const hasSameTopics = last?.snapshot.topics === snapshot.topics
     const sums = hasSameTopics ? last.sums : sumsOf(this.#visible(snapshot), this.#sight)
     const { topics, groups } =
-      hasSameTopics && last.picture.groups === snapshot.groups ? last.view : this.#tables(snapshot)
+      hasSameTopics && last.snapshot.groups === snapshot.groups ? last.view : this.#tables(snapshot)
     const overview = { ...this.#overview(snapshot, sums, groups, findings), ...(bucket && { bucket }) }
     const view = { topics, groups, overview }
-    this.#last = { picture: snapshot, findings, sums, view }
+    this.#last = { snapshot, findings, sums, view }
     return view
   }
 

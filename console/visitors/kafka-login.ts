@@ -31,7 +31,7 @@ interface Rights {
 }
 
 interface Around extends Pick<Context, 'settings' | 'clock'> {
-  readonly picture: Changing<ClusterSnapshot>
+  readonly snapshot: Changing<ClusterSnapshot>
 }
 
 export class KafkaLogin {
@@ -102,7 +102,7 @@ export class KafkaLogin {
     this.cluster = new Cluster({ ...VISITOR_TIMEOUT, ...options })
     this.#around = around
     this.#options = options
-    this.#judged = around.picture.current
+    this.#judged = around.snapshot.current
     const { promise, resolve } = Promise.withResolvers<void>()
     this.revoked = promise
     this.#revoke = resolve
@@ -136,12 +136,12 @@ export class KafkaLogin {
 
   async sight(): Promise<Sight> {
     await this.review()
-    const hasNew = (): boolean => !isWithin(this.#around.picture.current, this.#rights, this.#judged)
+    const hasNew = (): boolean => !isWithin(this.#around.snapshot.current, this.#rights, this.#judged)
     // The visitor may have just made the topic. A look that is under way may be older than the topic.
     if (hasNew()) await this.#looking
     if (hasNew()) await this.#refresh()
     const of = this.#rights
-    const snapshot = this.#around.picture.current
+    const snapshot = this.#around.snapshot.current
     // After a restart, the stored alerts have names that the snapshot does not have yet.
     const isWhole = of.describesCluster && snapshot.isComplete && isWithin(snapshot, of)
     if (this.#sight?.of !== of || this.#sight.sight.isWhole !== isWhole) {
@@ -153,7 +153,7 @@ export class KafkaLogin {
 
   /** Each look logs in again, because a broker may keep the open connections of a user who was removed. */
   async #look(): Promise<void> {
-    const snapshot = this.#around.picture.current
+    const snapshot = this.#around.snapshot.current
     const cluster = new Cluster({ ...this.#options, ...lookTimeouts(snapshot) })
     try {
       const rights = await rightsOf(cluster, snapshot, this.#rights)

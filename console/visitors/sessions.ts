@@ -159,7 +159,7 @@ export class Sessions {
     this.#checks += 1
     try {
       const { user, teams, token } = this.signOn!.personOf(await finish())
-      const around = { ...this.#context, picture: this.#snapshot }
+      const around = { ...this.#context, snapshot: this.#snapshot }
       const login = await KafkaLogin.withToken(around, user, token, () => this.#known!.isOutage)
       return this.#keep({ ...this.#ticket('sign-on', user), teams }, login)
     } catch (error) {
@@ -262,7 +262,7 @@ export class Sessions {
   async #logInToKafka(user: string, password: string, present?: Visitor): Promise<Ticket | undefined> {
     const ticket = present?.ticket.by === 'link' ? present.ticket : this.#ticket('kafka', user)
     // Kafka is asked also for a user without an account, so that the time does not show which accounts exist.
-    const login = await KafkaLogin.open({ ...this.#context, picture: this.#snapshot }, user, password)
+    const login = await KafkaLogin.open({ ...this.#context, snapshot: this.#snapshot }, user, password)
     if (login === undefined || this.#roleOf(ticket) === undefined) return undefined
     if (this.#roleOf({ ...ticket, by: 'kafka', who: user })) await this.#known?.remember(login, password)
     if (present?.kafka !== undefined) this.#end(present.ticket.id)

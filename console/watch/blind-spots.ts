@@ -41,7 +41,7 @@ function groupsOf({ about, names }: Finding): readonly string[] {
   return about === undefined ? (names?.groups ?? []) : [about]
 }
 
-function isFresh({ picture: snapshot, nowMs }: Scene): boolean {
+function isFresh({ snapshot, nowMs }: Scene): boolean {
   return isCurrent(snapshot) && snapshot.isComplete && nowMs - (snapshot.offsetsMs ?? nowMs) < OLD_SNAPSHOT_MS
 }
 
@@ -51,7 +51,7 @@ function isServing({ brokers: [first] }: WatchedNode): boolean {
 
 export function canSee(finding: Finding, scene: Scene, reports: NodeReports, groups: GroupWatch): boolean {
   const { kind, node: id, about, names } = finding
-  const { picture: snapshot, nodes, self } = scene
+  const { snapshot, nodes, self } = scene
   const node = nodes.find((one) => one.id === id)
   const hasSnapshot = isFresh(scene)
   if (id !== null && node === undefined) return hasSnapshot

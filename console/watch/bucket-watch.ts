@@ -43,7 +43,7 @@ export class BucketWatch {
   }
 
   /** Undefined for a finding that is not about the bucket. A node that is gone does not count, because others lead its partitions. */
-  canSee({ kind }: Finding, { nodes, picture: snapshot, self }: Scene): boolean | undefined {
+  canSee({ kind }: Finding, { nodes, snapshot, self }: Scene): boolean | undefined {
     if (!kind.startsWith('bucket-')) return undefined
     const listed = nodes.filter(({ brokers }) => brokers.some(({ isListed }) => isListed))
     return (

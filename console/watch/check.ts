@@ -99,7 +99,7 @@ export class Checks {
   }
 
   /** Only one console sends alerts, so it reports the failures of the others too. */
-  #failureProblems({ nodes, self, picture: snapshot }: Scene): Problem[] {
+  #failureProblems({ nodes, self, snapshot }: Scene): Problem[] {
     const shared = this.#shared()
     const consoles = [
       { node: nodes.find(({ id }) => id === self), failures: this.failures() },

@@ -92,7 +92,7 @@ export class ClientWatch implements Check {
     ]
   }
 
-  problems({ nodes, place, picture: snapshot }: Scene): Problem[] {
+  problems({ nodes, place, snapshot }: Scene): Problem[] {
     const { canary, symptoms } = this.#all()
     const isManaged = (user: string): boolean => this.#settings.managedUsers.includes(user)
     return [
@@ -107,7 +107,7 @@ export class ClientWatch implements Check {
     ]
   }
 
-  canSee({ kind, about = '' }: Finding, { nodes, picture: snapshot }: Scene): boolean | undefined {
+  canSee({ kind, about = '' }: Finding, { nodes, snapshot }: Scene): boolean | undefined {
     if (!['canary-fails', 'canary-slow', 'heap-fills', 'records-damaged', ...OF_ALL_BROKERS].includes(kind))
       return undefined
     if (!isCurrent(snapshot)) return false

@@ -27,7 +27,7 @@ export class DiskWatch {
 
   /** `atMs` is monotonic. */
   problems(scene: Scene, atMs: number): Problem[] {
-    const { picture: snapshot, nodes, place } = scene
+    const { snapshot, nodes, place } = scene
     if (snapshot.isComplete && isCurrent(snapshot) && atMs - this.#forecastMs >= FORECAST_EVERY_MS) {
       this.#forecastMs = atMs
       for (const node of nodes) this.#forecast(node, scene, atMs)
@@ -42,7 +42,7 @@ export class DiskWatch {
     return [...failed, ...problems.map(({ node: _node, about: _about, ...problem }) => problem)]
   }
 
-  #spaceProblems(node: WatchedNode, { picture: snapshot, place }: Scene): Problem[] {
+  #spaceProblems(node: WatchedNode, { snapshot, place }: Scene): Problem[] {
     const disks = measured(node).toSorted((a, b) => a.freeBytes / a.totalBytes - b.freeBytes / b.totalBytes)
     return disks.flatMap(({ path, totalBytes, freeBytes, logBytes }, index) => {
       const reserveBytes = reserveOf(node.reserve ?? null, totalBytes)
@@ -70,7 +70,7 @@ export class DiskWatch {
     })
   }
 
-  #forecast(node: WatchedNode, { picture: snapshot, nodes, place }: Scene, atMs: number): void {
+  #forecast(node: WatchedNode, { snapshot, nodes, place }: Scene, atMs: number): void {
     // On this machine, all nodes fill the same disk.
     const sharing = place.kind === 'local' ? nodes : [node]
     const sizes = sizesOn(new Set(sharing.flatMap(({ brokers }) => brokers.map(({ id }) => id))), snapshot)

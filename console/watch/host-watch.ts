@@ -134,10 +134,7 @@ function isOutdated(
   return isBack && kinds.includes(kind)
 }
 
-function problemOf(
-  { kind, node, problem, ...advice }: Finding,
-  { nodes, picture: snapshot }: Scene,
-): Problem {
+function problemOf({ kind, node, problem, ...advice }: Finding, { nodes, snapshot }: Scene): Problem {
   // A quoted log line may name a topic that a visitor of the page must not see.
   const words = problem.split(/[^\w.-]+/).flatMap((word) => [word, word.replace(/-\d+$/, '')])
   const topics = [...new Set(words)].filter((word) => snapshot.topics.has(word))

@@ -26,7 +26,7 @@ export interface WatchedNode extends NamedNode, NodeSnapshot {
 
 export interface Scene {
   readonly place: Place
-  readonly picture: ClusterSnapshot
+  readonly snapshot: ClusterSnapshot
   readonly nodes: readonly WatchedNode[]
   /** The node of this console. */
   readonly self: number | undefined
@@ -42,7 +42,7 @@ const MANY_RESTARTS = 3
 const MAX_REASON_CHARS = 200
 
 export function clusterProblems(scene: Scene, target?: ToolTarget): Problem[] {
-  const { place, picture: snapshot, nodes } = scene
+  const { place, snapshot, nodes } = scene
   const hasMajority = place.kind !== 'hosts' || hasQuorumMajority(scene)
   const listed = nodes.flatMap(({ brokers }) => brokers.flatMap(({ id, isListed }) => (isListed ? [id] : [])))
   return [
@@ -67,11 +67,7 @@ export function isCurrent({ seenMs, unreachable }: ClusterSnapshot): boolean {
   return seenMs !== null && unreachable === null
 }
 
-function brokerProblems(
-  node: WatchedNode,
-  { place, picture: snapshot }: Scene,
-  hasMajority: boolean,
-): Problem[] {
+function brokerProblems(node: WatchedNode, { place, snapshot }: Scene, hasMajority: boolean): Problem[] {
   const { quietMs } = node
   const machine = quietMs === undefined ? undefined : isQuiet(node) ? 'silent' : 'answers'
   const service = isQuiet(node) ? undefined : node.report?.units?.broker
@@ -87,7 +83,7 @@ function brokerProblems(
   )
 }
 
-function unansweredProblems({ picture: { unreachable }, nodes }: Scene): Problem[] {
+function unansweredProblems({ snapshot: { unreachable }, nodes }: Scene): Problem[] {
   if (unreachable === null) return []
   const problem = {
     kind: 'no-broker-answers',
@@ -110,7 +106,7 @@ function unansweredProblems({ picture: { unreachable }, nodes }: Scene): Problem
 }
 
 /** One node cannot tell whether it is cut off or all others are lost. But the others are seldom lost in the same second. */
-function cutOffProblems({ nodes, picture: snapshot, self }: Scene): Problem[] {
+function cutOffProblems({ nodes, snapshot, self }: Scene): Problem[] {
   const node = nodes.find(({ id }) => id === self)
   const others = nodes.filter((other) => other !== node && other.quietMs !== undefined)
   if (node === undefined || others.length < 2 || !others.every((other) => isLost(other, snapshot))) return []
@@ -129,7 +125,7 @@ function cutOffProblems({ nodes, picture: snapshot, self }: Scene): Problem[] {
   ]
 }
 
-function hasQuorumMajority({ nodes, picture: snapshot, self }: Scene): boolean {
+function hasQuorumMajority({ nodes, snapshot, self }: Scene): boolean {
   const silences = nodes.flatMap(({ report }) => report?.brokers?.quorumSilentMs ?? [])
   if (silences.length > 0 && silences.every((silentMs) => silentMs > QUORUM_SILENT_MS)) return false
   const away = isCurrent(snapshot) ? (snapshot.quorum?.voters.filter(({ isAway }) => isAway) ?? []) : []
@@ -149,11 +145,7 @@ function hasQuorumMajority({ nodes, picture: snapshot, self }: Scene): boolean {
   return down.length === 0 || down.length < voters.length / 2
 }
 
-function memberProblems(
-  node: WatchedNode,
-  { place, picture: snapshot }: Scene,
-  hasMajority: boolean,
-): Problem[] {
+function memberProblems(node: WatchedNode, { place, snapshot }: Scene, hasMajority: boolean): Problem[] {
   if (place.kind !== 'hosts') return []
   if (isMemberDown(node)) {
     const what = node.report!.units!.quorum.state === 'stopped' ? 'is stopped' : 'has ended'
@@ -165,7 +157,7 @@ function memberProblems(
 }
 
 /** What only the node's own console knows. */
-function reportedProblems(node: WatchedNode, { picture: snapshot }: Scene): Problem[] {
+function reportedProblems(node: WatchedNode, { snapshot }: Scene): Problem[] {
   const { id, report, quietMs, brokers } = node
   if (report === undefined) {
     const serves =

@@ -60,7 +60,7 @@ export class PartitionWatch {
 
   /** `atMs` is monotonic. */
   problems(scene: Scene, atMs: number): Problem[] {
-    const { picture: snapshot, nodes } = scene
+    const { snapshot, nodes } = scene
     const ids = nodes.map(({ id }) => id)
     const serving = nodes.flatMap(({ brokers }) =>
       brokers.flatMap(({ id, isListed }) => (isListed ? [id] : [])),
@@ -87,7 +87,7 @@ export class PartitionWatch {
     ]
   }
 
-  #compare({ picture: { topics }, nowMs }: Scene, nodes: readonly number[], atMs: number): void {
+  #compare({ snapshot: { topics }, nowMs }: Scene, nodes: readonly number[], atMs: number): void {
     const stuck = new Map<string, Stuck>()
     const unclean: Election[] = []
     for (const { name, partitions, minInsyncReplicas } of topics.values()) {

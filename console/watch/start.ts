@@ -71,7 +71,7 @@ export function startWatch(
     new PartitionWatch(memory),
     new DiskWatch(),
     bucket,
-    { name: 'the groups', problems: (now) => groups.problems(now.picture) },
+    { name: 'the groups', problems: (now) => groups.problems(now.snapshot) },
     connect,
     mirror,
     { name: 'the clocks', problems: () => clockProblems(reports.clocks()) },
@@ -95,10 +95,10 @@ export function startWatch(
   function find(): Finding[] {
     try {
       const nodes = reports.nodesOf(snapshot.current)
-      scene = { place, picture: snapshot.current, nodes, self: settings.self?.id, nowMs: clock.now() }
+      scene = { place, snapshot: snapshot.current, nodes, self: settings.self?.id, nowMs: clock.now() }
       const problems = checks.problems(scene).map((problem) => hosts?.withCause(problem, scene) ?? problem)
       const findings = findingsOf(problems, place)
-      if (isServing(scene.picture, findings)) own?.endBoot()
+      if (isServing(scene.snapshot, findings)) own?.endBoot()
       broken = undefined
       return withEvidence(findings, clients?.errorLines?.(scene) ?? [], own?.latestChange)
     } catch (error) {

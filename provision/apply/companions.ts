@@ -103,16 +103,16 @@ async function lookAgain(
   refresh: Refresh,
 ): Promise<CompanionsLook> {
   const hosts = await asTheyAre(nodes, installer.companion)
-  const wishes = desiredOn(installer, hosts)
-  if (wishes === undefined && !(refresh.installs === true && installer.companion.isDefault))
+  const desired = desiredOn(installer, hosts)
+  if (desired === undefined && !(refresh.installs === true && installer.companion.isDefault))
     return NOTHING_DUE
   const isSecure = plannedMode(hosts[0]!.plan) !== 'none'
   const wanted =
-    wishes === undefined
+    desired === undefined
       ? await wantedBy(installer, target, isSecure)
       : {
           ...target.inventory,
-          wishes,
+          desired,
           secrets: newSecrets(hosts, refresh),
           authority: authorityPlace(target),
           renewsCertificate: refresh.renewsCertificate === true,

@@ -155,7 +155,7 @@ async function install(
   // A new password needs no `apply`, so any checkout can give it.
   const isApplied = isDeepStrictEqual(
     { ...applied, trust: null },
-    { ...MIRROR.wished(edited.clusterFile), trust: null },
+    { ...MIRROR.desired(edited.clusterFile), trust: null },
   )
   const seal = await useSecrets(clusterFolder(file), (line) => options.progress.line(line))
   try {

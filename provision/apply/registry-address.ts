@@ -15,7 +15,7 @@ export async function registryOf(
   target: HostsTarget,
   hosts: readonly Node[],
 ): Promise<RegistryAddress | undefined> {
-  const desired = SCHEMAS.wished(settingsOf(target))
+  const desired = SCHEMAS.desired(settingsOf(target))
   if (desired === undefined) return undefined
   const found = await Promise.all(hosts.map((host) => readOn(host, SCHEMAS)))
   if (found.every(({ unit }) => unit === undefined)) return undefined

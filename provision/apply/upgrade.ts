@@ -138,7 +138,7 @@ function isOfRelease({ step }: PlannedChange): boolean {
 function followsRelease({ step, pending: { kind, name, before } }: PlannedChange): boolean {
   const companion = companionNamed(step)
   if (companion === undefined) return false
-  if (name === companion.wishesPath || name === companion.folder)
+  if (name === companion.desiredPath || name === companion.folder)
     return companion.isDefault === true && before === null
   return kind !== 'connector'
 }

@@ -39,7 +39,7 @@ export const CONNECT = companion({
   inBundle: [],
   secrets: { connectors: 'connector-secret' },
   hasOwnFindings: true,
-  wished: (file): Pick<ConnectSettings, 'memoryMiB' | 'port'> | undefined => connectOf(file),
+  desired: (file): Pick<ConnectSettings, 'memoryMiB' | 'port'> | undefined => connectOf(file),
   memoryMiB: ({ memoryMiB }) => memoryMiB,
   ports: ({ port }) => [
     { name: 'connect', port, use: "Connect's REST API", key: ['connect', 'port'], openTo: 'nobody' },

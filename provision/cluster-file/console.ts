@@ -60,7 +60,7 @@ export const CONSOLE = companion({
   inBundle: ['log', 'settings'],
   secrets: { channels: 'alert-secret', passwordHashes: 'ui-password', clientSecrets: 'sso-secret' },
   hasOwnFindings: true,
-  wished: ({ ui }): object | undefined => (ui?.enabled === false ? undefined : {}),
+  desired: ({ ui }): object | undefined => (ui?.enabled === false ? undefined : {}),
   memoryMiB: () => 512,
   ports(_desired, file) {
     const { page, neighbours, consoleMetrics } = consolePorts(file)

@@ -77,7 +77,7 @@ export interface CompanionLayout extends Companion {
   readonly unitFile: string
   readonly folder: string
   /** What cluster.yaml said of it at the last `apply`. */
-  readonly wishesPath: string
+  readonly desiredPath: string
   /** With the time at which each secret was set. */
   readonly secretsPath: string
   /** The only lasting folder in which it can write. */
@@ -96,7 +96,7 @@ export function companionLayout(name: string, settingsFile: string): CompanionLa
     user,
     folder,
     settings: `${folder}/${settingsFile}`,
-    wishesPath: `${folder}/from-cluster-file.json`,
+    desiredPath: `${folder}/from-cluster-file.json`,
     secretsPath: `${folder}/secrets.json`,
     stateFolder: `/var/lib/${user}`,
     privateFolder: `/var/lib/private/${user}`,
@@ -107,34 +107,27 @@ export function companionLayout(name: string, settingsFile: string): CompanionLa
 const CONSOLE = companionLayout('console', 'console.json')
 export const {
   unit: CONSOLE_UNIT,
-  folder: CONSOLE_FOLDER,
   stateFolder: CONSOLE_STATE_LINK,
   privateFolder: CONSOLE_STATE_FOLDER,
-  output: CONSOLE_OUTPUT,
 } = CONSOLE
 export const CONSOLE_FILES = {
-  wishes: CONSOLE.wishesPath,
+  desired: CONSOLE.desiredPath,
   settings: CONSOLE.settings,
   secrets: CONSOLE.secretsPath,
-  certificate: `${CONSOLE_FOLDER}/page.pem`,
+  certificate: `${CONSOLE.folder}/page.pem`,
 } as const
 const CONNECT = companionLayout('connect', 'worker.properties')
-export const {
-  unit: CONNECT_UNIT,
-  folder: CONNECT_FOLDER,
-  stateFolder: CONNECT_STATE_FOLDER,
-  output: CONNECT_OUTPUT,
-} = CONNECT
+export const { unit: CONNECT_UNIT, stateFolder: CONNECT_STATE_FOLDER } = CONNECT
 export const CONNECT_FILES = {
-  wishes: CONNECT.wishesPath,
+  desired: CONNECT.desiredPath,
   settings: CONNECT.settings,
   /** `references` and `restUsers` follow from it. */
   secrets: CONNECT.secretsPath,
-  references: `${CONNECT_FOLDER}/secrets.properties`,
-  restUsers: `${CONNECT_FOLDER}/rest-users.properties`,
-  trust: `${CONNECT_FOLDER}/ca.pem`,
+  references: `${CONNECT.folder}/secrets.properties`,
+  restUsers: `${CONNECT.folder}/rest-users.properties`,
+  trust: `${CONNECT.folder}/ca.pem`,
 } as const
-export const CONNECT_PLUGINS = `${CONNECT_FOLDER}/plugins`
+export const CONNECT_PLUGINS = `${CONNECT.folder}/plugins`
 export const CONNECT_PROGRAM = 'provision/on-host/ask-worker.ts'
 /** Tells the console the users and topics of cluster.yaml. */
 export const MANAGED_FILE = '/var/lib/brokerkit/managed.json'

@@ -26,7 +26,7 @@ import { unreadableIn, type UnreadableRecord } from '../../diagnosis/schema-prob
 
 interface DesiredService {
   readonly installer: Installer
-  readonly wishes: object
+  readonly desired: object
 }
 
 export interface LocalService extends Readiness {
@@ -44,10 +44,10 @@ export async function ensureCompanions(cluster: LocalCluster, progress: Progress
     if (desired === undefined) {
       await refuseRemoval(cluster, companion)
       if (await stopProcess(files)) changes.push(`stopped ${companion.title}`)
-      if (!existsSync(files.wishes)) continue
+      if (!existsSync(files.desired)) continue
       // The empty file tells `destroy` that the folder is ours.
       await writeFile(files.secrets, '')
-      for (const file of [path.join(files.folder, companion.settingsFile), files.wishes])
+      for (const file of [path.join(files.folder, companion.settingsFile), files.desired])
         await rm(file, { force: true })
       continue
     }
@@ -65,20 +65,21 @@ export async function ensureCompanions(cluster: LocalCluster, progress: Progress
 export async function planCompanions(cluster: LocalCluster): Promise<string[]> {
   const all = await desiredHere(cluster)
   const changes = COMPANIONS.map(async (companion) => {
-    const [files, desired] = [cluster.companionFiles(companion), all.get(companion)?.wishes]
+    const [files, desired] = [cluster.companionFiles(companion), all.get(companion)?.desired]
     if (desired === undefined) {
       await refuseRemoval(cluster, companion)
       return (await runningProcess(files)) ? [`stop ${companion.title}`] : []
     }
     const isSettled =
-      (await textOf(files.wishes)) === JSON.stringify(desired) && (await isReady(cluster, companion, desired))
+      (await textOf(files.desired)) === JSON.stringify(desired) &&
+      (await isReady(cluster, companion, desired))
     return isSettled ? [] : [`start ${companion.title}`]
   })
   return (await Promise.all(changes)).flat()
 }
 
 async function refuseRemoval(cluster: LocalCluster, companion: Listed): Promise<void> {
-  if (!existsSync(cluster.companionFiles(companion).wishes)) return
+  if (!existsSync(cluster.companionFiles(companion).desired)) return
   const { INSTALLERS } = await import('../steps/companions/list.ts')
   const { readImage } = await import('./users-local.ts')
   INSTALLERS[companion.name].refuseRemoval?.(cluster.servicesFile, await readImage(cluster))
@@ -92,7 +93,7 @@ export async function stopCompanions(cluster: LocalCluster): Promise<void> {
 export async function localServices(cluster: LocalCluster): Promise<LocalService[]> {
   const found = COMPANIONS.map(async (companion) => {
     const files = cluster.companionFiles(companion)
-    const desired = await readJson<object>(files.wishes)
+    const desired = await readJson<object>(files.desired)
     if (desired === undefined) return []
     const health = await healthOf(cluster, companion, desired)
     const unreadable = unreadableIn(health ?? '')
@@ -124,8 +125,8 @@ export async function desiredHere({
   )
   return new Map(
     able.flatMap((companion) => {
-      const wishes = companion.wished(file)
-      return wishes === undefined ? [] : [[companion, { installer: INSTALLERS[companion.name], wishes }]]
+      const desired = companion.desired(file)
+      return desired === undefined ? [] : [[companion, { installer: INSTALLERS[companion.name], desired }]]
     }),
   )
 }
@@ -133,7 +134,7 @@ export async function desiredHere({
 async function settle(
   cluster: LocalCluster,
   companion: Listed,
-  { installer, wishes }: DesiredService,
+  { installer, desired }: DesiredService,
 ): Promise<boolean> {
   const { agreedSecrets, passwordOf, secretsText } = await import('../secrets/service-secrets.ts')
   const { ensureServiceUser } = await import('./users-local.ts')
@@ -141,13 +142,13 @@ async function settle(
   const kept = agreedSecrets([await textOf(files.secrets)], new Map(), Date.now())
   const secrets = new Map([
     ...kept,
-    ...((await installer.localSecrets?.(wishes, cluster.servicesFile, kept)) ?? []),
+    ...((await installer.localSecrets?.(desired, cluster.servicesFile, kept)) ?? []),
   ])
   const login =
     cluster.security &&
-    (await ensureServiceUser(cluster, companion.user, installer.grants(wishes), passwordOf(secrets)))
+    (await ensureServiceUser(cluster, companion.user, installer.grants(desired), passwordOf(secrets)))
   const pathOf = ({ name }: { readonly name: string }): string => path.join(files.folder, name)
-  const own = installer.localFiles!(wishes, {
+  const own = installer.localFiles!(desired, {
     cluster: CLUSTER_NAME,
     address: '127.0.0.1',
     kafka: { ...clientSettingsHere(cluster), 'client.id': companion.user, ...login },
@@ -159,12 +160,12 @@ async function settle(
   return ensureProcess(companion, files, {
     texts: {
       [files.secrets]: secretsText(secrets, secretPartsOf(companion)),
-      [files.wishes]: JSON.stringify(wishes),
+      [files.desired]: JSON.stringify(desired),
       ...Object.fromEntries(own.map((file) => [pathOf(file), file.text])),
     },
     arguments: [pathOf({ name: companion.settingsFile })],
-    port: companion.healthPort?.(wishes),
-    isReady: () => isReady(cluster, companion, wishes),
+    port: companion.healthPort?.(desired),
+    isReady: () => isReady(cluster, companion, desired),
   })
 }
 

@@ -127,7 +127,7 @@ async function settingsOf(cluster: LocalCluster, alerts = NO_ALERTS): Promise<Co
     ? await (await import('./users-local.ts')).wantedHere(cluster)
     : undefined
   // `ensureCompanions` reports a mistake in services.yaml.
-  const mirror = (await desiredHere(cluster).catch(() => undefined))?.get(MIRROR)?.wishes as
+  const mirror = (await desiredHere(cluster).catch(() => undefined))?.get(MIRROR)?.desired as
     | DesiredMirror
     | undefined
   return {

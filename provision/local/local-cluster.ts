@@ -205,11 +205,11 @@ export class LocalCluster {
     name,
     user,
   }: Readonly<Record<'name' | 'user', string>>): ProcessFiles &
-    Readonly<Record<'wishes' | 'secrets' | 'state', string>> {
+    Readonly<Record<'desired' | 'secrets' | 'state', string>> {
     const folder = path.join(this.folder, user)
     return {
       folder,
-      wishes: path.join(folder, 'from-services-file.json'),
+      desired: path.join(folder, 'from-services-file.json'),
       secrets: path.join(folder, 'secrets.json'),
       state: path.join(folder, 'state'),
       output: path.join(folder, `${name}.log`),

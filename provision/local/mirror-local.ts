@@ -31,8 +31,8 @@ export async function mirrorHere(folder: string, progress: Progress): Promise<Mi
       `the cluster in ${cluster.folder} does not run. To start it: npm run provision -- start`,
     )
   const [file, files] = [cluster.servicesFile, cluster.companionFiles(MIRROR)]
-  const written = (await desiredHere(cluster)).get(MIRROR)?.wishes as DesiredMirror | undefined
-  const desired = await readJson<DesiredMirror>(files.wishes)
+  const written = (await desiredHere(cluster)).get(MIRROR)?.desired as DesiredMirror | undefined
+  const desired = await readJson<DesiredMirror>(files.desired)
   const source =
     desired && parseSecrets((await textOf(files.secrets)) ?? '').get(sourceSecretName(desired.from))?.text
   return {

@@ -11,7 +11,7 @@ import { desiredHere } from './companions-local.ts'
 /** Undefined unless services.yaml asks for a registry. `ensureCompanions` reports a mistake in that file. */
 export async function registryPortHere(cluster: LocalCluster): Promise<number | undefined> {
   const all = await desiredHere(cluster).catch(() => undefined)
-  return (all?.get(SCHEMAS)?.wishes as DesiredRegistry | undefined)?.port
+  return (all?.get(SCHEMAS)?.desired as DesiredRegistry | undefined)?.port
 }
 
 /** Throws ProvisionError if no registry runs. */

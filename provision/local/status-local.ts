@@ -240,7 +240,7 @@ async function mirrorStatusOf(
   cluster: LocalCluster,
   services: readonly LocalService[],
 ): Promise<LocalStatus['mirror']> {
-  const desired = await readJson<DesiredMirror>(cluster.companionFiles(MIRROR).wishes)
+  const desired = await readJson<DesiredMirror>(cluster.companionFiles(MIRROR).desired)
   if (desired === undefined) return undefined
   // Otherwise the mirror of another cluster may have the port.
   if (!services.some(({ name, isReady }) => name === MIRROR.name && isReady)) return null

@@ -76,11 +76,11 @@ export function desiredConsole(file: ClusterFile, trust?: string | null): Desire
   const { from: _, tls, ...ui } = file.ui ?? {}
   const { page, neighbours, consoleMetrics } = consolePorts(file)
   const workers = connectOf(file)
-  const registry = SCHEMAS.wished(file)
-  const mirror = MIRROR.wished(file)
+  const registry = SCHEMAS.desired(file)
+  const mirror = MIRROR.desired(file)
   const signOn = signOnOf(file)
-  const services = desiredIn(file).flatMap(({ companion, wishes }) => {
-    const port = companion.hasOwnFindings ? undefined : companion.healthPort?.(wishes)
+  const services = desiredIn(file).flatMap(({ companion, desired }) => {
+    const port = companion.hasOwnFindings ? undefined : companion.healthPort?.(desired)
     return port === undefined ? [] : [{ name: companion.name, healthUrl: `http://127.0.0.1:${port}/health` }]
   })
   return {

@@ -18,7 +18,7 @@ import { ownTrust } from './client-certificates.ts'
 
 export const PUBLIC = { owner: 'root:root', mode: '0644' } as const
 
-type FileName = 'wishes' | 'settings' | 'secrets'
+type FileName = 'desired' | 'settings' | 'secrets'
 
 export interface FoundCompanion extends Readonly<Record<FileName | 'unit', ReadFile | undefined>> {
   readonly state: UnitState
@@ -55,12 +55,12 @@ export async function readCompanion(
   name: string,
   files: Readonly<Record<FileName, string>>,
 ): Promise<FoundCompanion> {
-  const paths = [files.wishes, files.settings, files.secrets, `${UNIT_FOLDER}/${name}`]
-  const [state, wishes, settings, secrets, unit] = await Promise.all([
+  const paths = [files.desired, files.settings, files.secrets, `${UNIT_FOLDER}/${name}`]
+  const [state, desired, settings, secrets, unit] = await Promise.all([
     unitState(node, name),
     ...paths.map((path) => readIfThere(node.host, path)),
   ])
-  return { wishes, settings, secrets, unit, state }
+  return { desired, settings, secrets, unit, state }
 }
 
 /** Whether another program has a unit of that name. */

@@ -33,7 +33,7 @@ export type WantedConsoles = Wanted<DesiredConsole>
 
 export const consoleInstaller: Installer<WantedConsoles> = {
   companion: CONSOLE,
-  requiredWishes: ['ui', 'alerts', 'ports'],
+  requiredKeys: ['ui', 'alerts', 'ports'],
   wanted: wantedConsoles,
   isOff: ({ ui }) => ui.enabled === false,
   grants: ({ connect }) => [...CONSOLE_GRANTS, ...(connect ? toRead(connect.statusTopic) : [])],
@@ -64,19 +64,19 @@ export const consoleInstaller: Installer<WantedConsoles> = {
     ].join('\0'),
   awaitReady: ({ host }) => awaitConsole(host),
   besides({ wanted, kept, hosts, able, secrets, isSecure, image }) {
-    const { wishes } = wanted!
-    const isOff = wishes.ui.enabled === false
-    const losesAlerts = able.length < hosts.length && Object.keys(wishes.alerts.channels ?? {}).length > 0
+    const { desired } = wanted!
+    const isOff = desired.ui.enabled === false
+    const losesAlerts = able.length < hosts.length && Object.keys(desired.alerts.channels ?? {}).length > 0
     return {
       remarks: [
-        ...(able.length > 0 && !isOff ? missingSecrets(wishes, secrets, isSecure, image) : []),
+        ...(able.length > 0 && !isOff ? missingSecrets(desired, secrets, isSecure, image) : []),
         ...(losesAlerts
           ? [
               'no alert is sent, because the release on the hosts has no console: npm run provision -- upgrade',
             ]
           : []),
       ],
-      weakened: able.length > 0 || isOff ? weakenedBy(kept, wishes) : [],
+      weakened: able.length > 0 || isOff ? weakenedBy(kept, desired) : [],
     }
   },
 }
@@ -93,7 +93,7 @@ async function wantedConsoles(target: HostsTarget, isSecure: boolean): Promise<W
   ]
   return {
     ...target.inventory,
-    wishes: desiredConsole(file, (await desiredTrust(file, isSecure)).trust),
+    desired: desiredConsole(file, (await desiredTrust(file, isSecure)).trust),
     certificate: ui.tls && (await readOwnCertificate(ui.tls, 'ui.tls')),
     secrets: await secretsInFolder(clusterFolder(file), names),
   }

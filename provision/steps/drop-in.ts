@@ -41,7 +41,7 @@ ended)
   exit-code | start-limit-hit) why=$(tail -n 30 "$2" | grep -aE '^[^{ ][^:]*: ' | tail -n 1 | cut -c -1500) ;;
   esac
   journal 3 "\${why:-The broker ended with the result $result}"
-  journal 3 "The broker's output is in $2. To find the cause and the cure: npm run provision -- doctor" ;;
+  journal 3 "The broker's output is in $2. To find the cause and the fix: npm run provision -- doctor" ;;
 esac
 `
 

@@ -30,8 +30,8 @@ const nameOf = (file: string): string => path.posix.relative(CONNECT.folder, fil
 
 export const workerInstaller: Installer<WantedWorkers> = {
   companion: CONNECT,
-  requiredWishes: ['grants', 'plugins'],
-  showsWishes: false,
+  requiredKeys: ['grants', 'plugins'],
+  showsDesired: false,
   folders: [nameOf(CONNECT_PLUGINS)],
   wanted: wantedWorkers,
   grants: ({ grants }) => grants,

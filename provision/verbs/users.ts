@@ -137,9 +137,9 @@ export const addUser = userVerb<UserSettings & PasswordOptions>({
       ENTRY_FIELDS.filter((key) => key in options).map((key) => [key, options[key]]),
     )
     await checkUser(name!, user)
-    const wishes = { ...options, password: await passwordOf(options) }
+    const request = { ...options, password: await passwordOf(options) }
     const { addUser } = await import('../users/manage.ts')
-    return admitted(await withCluster((cluster) => addUser(cluster, name!, user, wishes)), progress)
+    return admitted(await withCluster((cluster) => addUser(cluster, name!, user, request)), progress)
   },
 })
 
@@ -155,9 +155,9 @@ export const resetPassword = userVerb<PasswordOptions>({
   async perform(withCluster, options, [name], progress) {
     // resetPassword explains how a service gets a new password.
     if (companionOfUser(name!) === undefined) await checkUser(name!)
-    const wishes = { ...options, password: await passwordOf(options) }
+    const request = { ...options, password: await passwordOf(options) }
     const { resetPassword } = await import('../users/manage.ts')
-    return admitted(await withCluster((cluster) => resetPassword(cluster, name!, wishes)), progress)
+    return admitted(await withCluster((cluster) => resetPassword(cluster, name!, request)), progress)
   },
 })
 

@@ -52,7 +52,7 @@ async function lookAt(node: Node, companion: Listed, wanted: readonly string[]):
   const { name, folder, certificateFile } = companion
   const { host } = node
   const [unit, desired] = await Promise.all(
-    [companion.unitFile, companion.wishesPath].map((file) => host.attempt(readFile(file))),
+    [companion.unitFile, companion.desiredPath].map((file) => host.attempt(readFile(file))),
   )
   // Another program may have a unit of that name.
   if (!unit!.stdout.includes(companion.user))

@@ -5,7 +5,8 @@ import type { Topology } from '../topology/plan.ts'
 import type { Settings } from './settings.ts'
 
 /** Each task of such an application commits its mark. */
-export const [FORMER_DEFAULT, FORMER_ORDER] = ['@0.3', '@0.4']
+const FORMER_DEFAULT = '@0.3'
+export const FORMER_ORDER = '@0.4'
 
 /** In 0.3, the default of max.task.idle.ms was 0. */
 export function withFormerDefault(

@@ -229,7 +229,7 @@ await describeInBrowser('the page', (open) => {
     await new Producer(cluster).send({ topic: 'retired', value: 'last' })
     const offsets = ['retired', 'orders'].map((topic) => ({ topic, partition: 0, offset: 0 }))
     allChecked(await alterGroupOffsets(cluster, 'moved-on', offsets))
-    await web.running.picture.refresh()
+    await web.running.snapshot.refresh()
     const page = await open(`${web.url}#/topics/retired/producers`)
     await button(page, clientId).click()
     await page
@@ -260,7 +260,7 @@ await describeInBrowser('the page', (open) => {
     allChecked(await createTopics(demo.client, [{ name: '__proto__' }, { name: 'constructor' }]))
     for (const id of ids)
       allChecked(await alterGroupOffsets(demo.client, id, [{ topic: '__proto__', partition: 0, offset: 0 }]))
-    await web.running.picture.refresh()
+    await web.running.snapshot.refresh()
     const page = await open(`${web.url}#/topics/__proto__/consumers`)
     const titles = []
     for (const id of ids) {

@@ -56,7 +56,7 @@ const findings = new Changeable<readonly Finding[]>([])
 const focused = (page: Page, name: string) =>
   page.locator('a:focus').getByText(name, { exact: true }).waitFor()
 
-await describeInBrowser('the page with a made picture', (open) => {
+await describeInBrowser('the page with a made snapshot', (open) => {
   let web: TestConsole
 
   beforeAll(async () => {

@@ -247,7 +247,7 @@ await describeInBrowser('single sign-on', (open) => {
 
   test('while no broker answers, a person with a role sees the nodes, and no topic', async () => {
     await brokers.stop(1)
-    await consoles[0]!.running.picture.refresh()
+    await consoles[0]!.running.snapshot.refresh()
     const page = await finish(await begin('#/nodes'))
     await page.getByRole('heading', { name: 'Nodes' }).waitFor()
     await sees(page, brokers.address(1))

@@ -11,8 +11,8 @@ import { FOLDER, RELEASES } from './stored/samples.ts'
 
 /** Intended differences, each with the reason why users lose nothing, or with the changelog's upgrade step. */
 const ON_PURPOSE: Readonly<Record<string, string>> = {
-  'package > connect > types':
-    'SnapshotWish was another name of SnapshotRequest, which the manual never showed',
+  'package > connect > types > SnapshotWish is missing':
+    'it was another name of SnapshotRequest, which the manual never showed',
 }
 
 test("today's release still offers everything that the last release offered", async () => {

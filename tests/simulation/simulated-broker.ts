@@ -142,7 +142,7 @@ export class SimulatedBroker {
         story.tell(this.id, `fails: ${error.message}`)
         this.#endedByItself(process)
       },
-      surroundings: {
+      context: {
         network: network.of(process),
         files: {
           ...files,

@@ -110,7 +110,7 @@ export class NodesWithDisks {
           clock: systemClock,
           logger: silentLogger,
           random: Math.random,
-          surroundings: { ...context, newUuid: randomUUID },
+          context: { ...context, newUuid: randomUUID },
           onFailure(error) {
             throw error
           },

@@ -63,7 +63,7 @@ function inventoryAt(places: readonly Place[]): Inventory {
 /** The consoles that a cluster.yaml with these further keys wants. */
 export function consolesWith(keys: object = {}, places: readonly Place[] = NODES): WantedConsoles {
   const file = parseClusterFile(JSON.stringify({ name: 'demo', nodes: places, ...keys }), CLUSTER_FILE.path)
-  return { ...inventoryAt(places), wishes: desiredConsole(file), secrets: new Map() }
+  return { ...inventoryAt(places), desired: desiredConsole(file), secrets: new Map() }
 }
 
 export interface Wanted extends Pick<ClusterSettings, 'security' | 'processes'> {

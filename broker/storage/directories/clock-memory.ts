@@ -16,14 +16,14 @@ const KEPT_EVERY_MS = 60_000
 
 interface Place {
   /** The file system of this machine by default. */
-  readonly surroundings?: { readonly files: Files }
+  readonly context?: { readonly files: Files }
 }
 
 /** Returns the latest memory in all log directories. Returns undefined if none can be read. */
 export function recallClock(
   o: Place & { readonly config: Pick<Config, 'logDirs'> },
 ): ClockMemory | undefined {
-  const files = o.surroundings?.files ?? nodeFiles
+  const files = o.context?.files ?? nodeFiles
   return o.config.logDirs
     .flatMap((directory) => read(files, `${directory}/${CLOCK_MEMORY}`) ?? [])
     .toSorted((a, b) => b.timeMs - a.timeMs)[0]
@@ -39,12 +39,7 @@ export interface RememberingOptions extends Place {
  * Writes the clock's memory at once, when a new broker first hears from another, and every minute. The returned function
  * writes it one last time and stops.
  */
-export function rememberClock({
-  clock,
-  logs,
-  logger,
-  surroundings: context,
-}: RememberingOptions): () => Promise<void> {
+export function rememberClock({ clock, logs, logger, context }: RememberingOptions): () => Promise<void> {
   const keep = async (): Promise<void> => {
     for (const directory of logs.healths.filter(({ isOnline }) => isOnline)) {
       const path = `${directory.path}/${CLOCK_MEMORY}`

@@ -72,7 +72,7 @@ export function MoveNodeDialog(props: Closing & { node?: number }) {
   return (
     <MoveDialog
       title={`Move the replicas of node ${node} away`}
-      wish={{ of: 'node', node }}
+      request={{ of: 'node', node }}
       onClose={props.onClose}
     >
       {props.node === undefined && (
@@ -97,7 +97,7 @@ export function MoveTopicDialog(props: Closing & { topic?: string }) {
   return (
     <MoveDialog
       title={`Move the replicas of ${topic || 'a topic'}`}
-      wish={topic !== '' && nodes.length > 0 ? request : null}
+      request={topic !== '' && nodes.length > 0 ? request : null}
       onClose={props.onClose}
     >
       {props.topic === undefined && (
@@ -137,16 +137,16 @@ export function MoveTopicDialog(props: Closing & { topic?: string }) {
 
 function MoveDialog({
   title,
-  wish,
+  request,
   onClose,
   children,
-}: Closing & { title: string; wish: MoveRequest | null; children: ComponentChildren }) {
+}: Closing & { title: string; request: MoveRequest | null; children: ComponentChildren }) {
   const [mib, setMib] = useState<number | null>(USUAL_MIB)
-  const preview = usePreview(planMoves, wish && { wish })
+  const preview = usePreview(planMoves, request && { request })
   const bytesPerSecond = mib && mib * MIB
   const run = async (): Promise<void> => {
     const { basis, moves } = preview.data!
-    await preview.confirm(ask(startMoves, { wish: wish!, basis, bytesPerSecond }))
+    await preview.confirm(ask(startMoves, { request: request!, basis, bytesPerSecond }))
     onClose()
     toast(`Started to move ${plural(moves.length, 'partition')}.`)
     go(href(['moves']))

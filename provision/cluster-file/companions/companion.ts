@@ -56,7 +56,7 @@ interface Description<Desired, Name, Part extends string> {
   /** diagnosis/ has findings for this service, in the place of `service-down`. */
   readonly hasOwnFindings?: true
   /** Undefined if the cluster does without the service. */
-  wished(file: Described): Desired | undefined
+  desired(file: Described): Desired | undefined
   memoryMiB(desired: Desired): number
   ports(desired: Desired, file: Described): readonly Port[]
   /** The port on loopback where GET /health answers 200. Without it, a running service counts as ready. */

@@ -33,10 +33,10 @@ export function secretPartsOf({ secrets = {} }: Companion): SecretPart[] {
   return Object.keys(secrets) as SecretPart[]
 }
 
-export function desiredIn(file: Described): { readonly companion: Listed; readonly wishes: object }[] {
+export function desiredIn(file: Described): { readonly companion: Listed; readonly desired: object }[] {
   return COMPANIONS.flatMap((companion) => {
-    const wishes = companion.wished(file)
-    return wishes === undefined ? [] : [{ companion, wishes }]
+    const desired = companion.desired(file)
+    return desired === undefined ? [] : [{ companion, desired }]
   })
 }
 
@@ -45,8 +45,8 @@ export interface CompanionPort extends Port {
 }
 
 export function companionPorts(file: Described): CompanionPort[] {
-  return desiredIn(file).flatMap(({ companion, wishes }) =>
-    companion.ports(wishes, file).map((port) => ({ ...port, companion })),
+  return desiredIn(file).flatMap(({ companion, desired }) =>
+    companion.ports(desired, file).map((port) => ({ ...port, companion })),
   )
 }
 
@@ -55,7 +55,7 @@ export function checkCompanions(file: Checked, report: Report): void {
     const { user, title, isDefault } = companion
     companion.check?.(file, report)
     // An older file may have a user with the name of a newer service.
-    if ((isDefault ?? companion.wished(file)) && Object.hasOwn(file.users ?? {}, user))
+    if ((isDefault ?? companion.desired(file)) && Object.hasOwn(file.users ?? {}, user))
       report(['users', user], `${title} logs in with this name; choose another`)
   }
   const taken = new Map([[addedMetricsPort(file), "the brokers' metrics"]])

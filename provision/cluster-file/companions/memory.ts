@@ -19,11 +19,11 @@ export interface NodeMemory {
   readonly memoryParts?: string
 }
 
-export function nodeMemory(file: Described, desired = desiredIn(file)): NodeMemory {
+export function nodeMemory(file: Described, services = desiredIn(file)): NodeMemory {
   const { broker, quorum } = file
-  const parts = desired.map(({ companion, wishes }) => ({
+  const parts = services.map(({ companion, desired }) => ({
     name: companion.name,
-    mib: companion.memoryMiB(wishes),
+    mib: companion.memoryMiB(desired),
   }))
   const companionsMiB = parts.reduce((sum, { mib }) => sum + mib, 0)
   const sharedMiB = Math.min(

@@ -38,7 +38,7 @@ export const MIRROR = companion({
   state: 'disposable',
   inBundle: ['log'],
   secrets: { sources: 'mirror-source' },
-  wished: ({ mirror }): DesiredMirror | undefined =>
+  desired: ({ mirror }): DesiredMirror | undefined =>
     mirror && { port: MIRROR_PORT, memoryMiB: 512, ...mirror },
   memoryMiB: ({ memoryMiB }) => memoryMiB,
   ports: ({ port }) => [

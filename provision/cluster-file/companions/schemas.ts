@@ -31,7 +31,7 @@ export const SCHEMAS = companion({
   restart: 'in turns',
   state: 'disposable',
   inBundle: ['log'],
-  wished({ schemas, monitoring }): DesiredRegistry | undefined {
+  desired({ schemas, monitoring }): DesiredRegistry | undefined {
     if (!schemas) return undefined
     const {
       port = SCHEMAS_PORT,

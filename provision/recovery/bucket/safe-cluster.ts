@@ -89,7 +89,7 @@ export function safeCluster(
   const around = {
     ...consent,
     brokers,
-    wished: site.topics,
+    desired: site.topics,
     overrides: overrides.get(''),
     nowMs: site.clock.now(),
   }
@@ -101,7 +101,7 @@ export function safeCluster(
       : [{ kind: 'weakens-security', key: 'security', before: modeBefore, after: mode }]
   if (!consent.acceptSettings) {
     const ofFile = [
-      ...safe.flatMap(({ wished }) => wished),
+      ...safe.flatMap(({ desired }) => desired),
       ...ofBrokers.filter(({ topic }) => topic === undefined),
     ]
     refuse(

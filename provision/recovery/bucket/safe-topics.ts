@@ -20,7 +20,7 @@ export interface RestoreContext extends Pick<Consent, 'acceptSettings' | 'keepRe
   /** Each set of settings with which a broker will work. */
   readonly brokers: readonly Settings[]
   /** The topics of cluster.yaml. Their settings are applied after the restore. */
-  readonly wished?: ClusterFile['topics']
+  readonly desired?: ClusterFile['topics']
   /** The old brokers' settings in the quorum. A backup without `inherited` knows only these. */
   readonly overrides?: Settings | undefined
   readonly nowMs: number
@@ -31,8 +31,8 @@ export interface SafeTopic {
   readonly kept: readonly Weakening[]
   /** The weakenings that happen all the same. */
   readonly left: readonly Weakening[]
-  /** Those of them that `wished` causes. */
-  readonly wished: readonly Weakening[]
+  /** Those of them that `desired` causes. */
+  readonly desired: readonly Weakening[]
   readonly remarks: readonly string[]
 }
 
@@ -44,7 +44,7 @@ const REMOVING = /^(retention\.|cleanup\.policy|min\.compaction\.|delete\.retent
 export function safeTopic(planned: PlacedTopic, around: RestoreContext): SafeTopic {
   const { brokers, acceptSettings, keepRecords, nowMs } = around
   const { name, assignment } = planned
-  const request = mapOf(around.wished?.[name]?.settings ?? {})
+  const request = mapOf(around.desired?.[name]?.settings ?? {})
   const side = (broker: Settings, ...own: Settings[]): InEffect => ({
     broker,
     topics: new Map([[name, merged(own)]]),
@@ -80,7 +80,7 @@ export function safeTopic(planned: PlacedTopic, around: RestoreContext): SafeTop
     },
     kept,
     left,
-    wished: left.filter(({ key }) => request.has(key)),
+    desired: left.filter(({ key }) => request.has(key)),
     remarks: [
       ...lifted.map(
         (key) =>

@@ -46,9 +46,9 @@ const READY_WITHIN_S = 60
 
 /** Takes one round trip. */
 export async function readOn(node: Node, companion: Companion): Promise<FoundCompanion> {
-  const { unit, wishesPath: wishes, settings, secretsPath: secrets } = companion
+  const { unit, desiredPath: desired, settings, secretsPath: secrets } = companion
   const [found, certificate, folder] = await Promise.all([
-    readCompanion(node, unit, { wishes, settings, secrets }),
+    readCompanion(node, unit, { desired, settings, secrets }),
     certificateOn(node, companion),
     lookAtFolder(node.host, companion.folder, OPEN_FOLDER),
   ])
@@ -66,27 +66,27 @@ async function certificateOn(
 
 /** The desired state of the last `apply`. Undefined if no host knows. */
 export function desiredOn<Own extends Wanted>(
-  { requiredWishes = [] }: Installer<Own>,
-  hosts: readonly { readonly found: Pick<FoundCompanion, 'wishes'> }[],
-): Own['wishes'] | undefined {
-  const copies = hosts.map(({ found }) => jsonIn<Record<string, unknown>>(found.wishes))
+  { requiredKeys = [] }: Installer<Own>,
+  hosts: readonly { readonly found: Pick<FoundCompanion, 'desired'> }[],
+): Own['desired'] | undefined {
+  const copies = hosts.map(({ found }) => jsonIn<Record<string, unknown>>(found.desired))
   return commonest(
-    copies.filter((copy) => typeof copy === 'object' && requiredWishes.every((key) => copy[key])),
+    copies.filter((copy) => typeof copy === 'object' && requiredKeys.every((key) => copy[key])),
   )
 }
 
 /** The service does not read this file. So a change of only its rights restarts nothing. */
 export function remembered(
-  { companion, showsWishes }: Installer,
+  { companion, showsDesired }: Installer,
   { host, found }: CompanionHost,
   desired: object,
 ): Pending[] {
   const due = fileDifferences(
     host,
-    { path: companion.wishesPath, text: jsonText(desired), ...PUBLIC },
-    found.wishes,
+    { path: companion.desiredPath, text: jsonText(desired), ...PUBLIC },
+    found.desired,
   )
-  return showsWishes === false
+  return showsDesired === false
     ? due.map((one) => withoutText(one, `what cluster.yaml says of ${companion.title}`))
     : due
 }
@@ -99,11 +99,11 @@ export async function installation(
   nowMs: number,
 ): Look {
   const { companion } = installer
-  const [{ host, found }, { wishes }] = [node, wanted]
+  const [{ host, found }, { desired }] = [node, wanted]
   const place = placeOf(companion, node, wanted)
-  const own = installer.files(wishes, place)
+  const own = installer.files(desired, place)
   const certificate = certificateChanges(installer, place, wanted, nowMs)
-  const { digest, unit } = unitOf(installer, place, wishes, own, certificate !== undefined)
+  const { digest, unit } = unitOf(installer, place, desired, own, certificate !== undefined)
   const former = desiredOn(installer, [node])
   const dropped = (former === undefined ? [] : installer.files(former, place)).filter(
     ({ name }) => !own.some((file) => file.name === name),
@@ -120,10 +120,10 @@ export async function installation(
     ...pending,
     async carryOut() {
       await pending.carryOut()
-      if (!companion.isDefault) await awaitReady(installer, node, wishes)
+      if (!companion.isDefault) await awaitReady(installer, node, desired)
     },
   }))
-  return [...due, ...remembered(installer, node, wishes), ...restart]
+  return [...due, ...remembered(installer, node, desired), ...restart]
 }
 
 /** Throws ProvisionError. */
@@ -153,7 +153,7 @@ export async function answers(
 function placeOf(
   companion: Companion,
   node: CompanionHost,
-  { cluster, nodes, wishes, secrets }: Wanted,
+  { cluster, nodes, desired, secrets }: Wanted,
 ): HostPlace {
   const { user, unit, folder, stateFolder } = companion
   const login = plannedMode(node.plan) === 'none' ? undefined : serviceLogin(user, passwordOf(secrets))
@@ -165,7 +165,7 @@ function placeOf(
     login,
     stateFolder,
     address: node.plan.node.address,
-    kafka: { ...clientSettingsOf(user, wishes, { ...node, nodes }), ...login },
+    kafka: { ...clientSettingsOf(user, desired, { ...node, nodes }), ...login },
     pathOf: ({ name, isSecret }) => `${isSecret ? `/run/credentials/${unit}` : folder}/${name}`,
   }
 }
@@ -195,7 +195,7 @@ function certificateChanges(
   wanted: Wanted,
   nowMs: number,
 ): Pending[] | undefined {
-  const tls = installer.certificate?.(wanted.wishes, place)
+  const tls = installer.certificate?.(wanted.desired, place)
   if (tls === undefined) return undefined
   const { address, hostName = address } = place.plan.node
   const certificate = {

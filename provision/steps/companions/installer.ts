@@ -15,7 +15,7 @@ export interface Wanted<Desired = object> {
   readonly cluster: string
   readonly nodes: readonly InventoryNode[]
   /** The hosts keep a copy. So a verb can update the companion after a change of addresses, and apply no edit of cluster.yaml. */
-  readonly wishes: Desired
+  readonly desired: Desired
   /** Each of these counts unless a host has a newer one. */
   readonly secrets: KeptSecrets
   /** The operator's own key and certificate, as PEM. Without it, the hosts keep theirs. */
@@ -56,7 +56,7 @@ export interface Scene<Own extends Wanted> {
   /** Null if the cluster must not have the companion. */
   readonly wanted: Own | null
   /** The desired state of the last `apply`. */
-  readonly kept: Own['wishes'] | undefined
+  readonly kept: Own['desired'] | undefined
   readonly hosts: readonly CompanionHost[]
   /** The hosts whose release has the companion. */
   readonly able: readonly CompanionHost[]
@@ -77,28 +77,28 @@ export interface Besides {
 export interface Installer<Own extends Wanted = Wanted> {
   readonly companion: Companion
   /** A copy of the desired state that lacks one of these keys is damaged. */
-  readonly requiredWishes?: readonly string[]
+  readonly requiredKeys?: readonly string[]
   /** If false, a plan does not show the lines of the desired state. */
-  readonly showsWishes?: false
+  readonly showsDesired?: false
   /** Folders in the companion's folder. */
   readonly folders?: readonly string[]
   /** One of them is the `settingsFile`. The secrets get their file by themselves, unless the service must read it. */
-  files(desired: Own['wishes'], place: HostPlace): CompanionFile[]
+  files(desired: Own['desired'], place: HostPlace): CompanionFile[]
   /** With this, the local cluster runs the companion if its services.yaml has the keys. It is usually the same as `files`. */
-  localFiles?(desired: Own['wishes'], place: Place): CompanionFile[]
+  localFiles?(desired: Own['desired'], place: Place): CompanionFile[]
   /** Reads the secrets that services.yaml refers to. They replace the `kept` ones of the same names. Throws ProvisionError. */
-  localSecrets?(desired: Own['wishes'], servicesFile: string, kept: KeptSecrets): Promise<KeptSecrets>
+  localSecrets?(desired: Own['desired'], servicesFile: string, kept: KeptSecrets): Promise<KeptSecrets>
   /** Throws ProvisionError if the cluster still needs the companion, although `file` no longer has it. */
   refuseRemoval?(file: string, image: MetadataImage | undefined): void
   /** The rights of its Kafka user. */
-  grants(desired: Own['wishes']): readonly Grant[]
-  /** For a desired state that needs more than `companion.wished`, such as other files. Throws ProvisionError. */
+  grants(desired: Own['desired']): readonly Grant[]
+  /** For a desired state that needs more than `companion.desired`, such as other files. Throws ProvisionError. */
   wanted?(target: HostsTarget, isSecure: boolean): Promise<Own | null>
   /** The hosts must remember that a default companion is off. */
-  isOff?(desired: Own['wishes']): boolean
+  isOff?(desired: Own['desired']): boolean
   /** Undefined without TLS. The certificate is for the node's address and host name, and for `names`. For programs, all nodes share an issuer. */
   certificate?(
-    desired: Own['wishes'],
+    desired: Own['desired'],
     place: HostPlace,
   ):
     | { readonly names?: readonly string[]; readonly isOwn?: boolean; readonly isForPrograms?: true }

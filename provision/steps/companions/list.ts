@@ -33,11 +33,11 @@ export async function wantedBy(
 ): Promise<Wanted | null> {
   if (installer.wanted !== undefined) return installer.wanted(target, isSecure)
   const file = settingsOf(target)
-  const desired = installer.companion.wished(file)
+  const desired = installer.companion.desired(file)
   if (desired === undefined) return null
   return {
     ...target.inventory,
-    wishes: { ...desired, ...(await desiredTrust(file, isSecure)) },
+    desired: { ...desired, ...(await desiredTrust(file, isSecure)) },
     secrets: new Map(),
   }
 }

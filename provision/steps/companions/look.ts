@@ -35,10 +35,10 @@ export async function lookAtCompanion(
   const { companion } = installer
   const ours = all.filter(({ found }) => !isForeign(companion, found))
   const hosts =
-    wanted === null ? ours.filter(({ found }) => (found.wishes ?? found.secrets) !== undefined) : ours
+    wanted === null ? ours.filter(({ found }) => (found.desired ?? found.secrets) !== undefined) : ours
   if (wanted === null && hosts.length === 0) return NOTHING_DUE
   if (wanted === null) installer.refuseRemoval?.('cluster.yaml', image)
-  const isOn = wanted !== null && installer.isOff?.(wanted.wishes) !== true
+  const isOn = wanted !== null && installer.isOff?.(wanted.desired) !== true
   const foreign = all.filter((one) => isOn && !ours.includes(one)).map((one) => giveWay(companion, one))
   const able = hosts.filter(({ releaseId }) => releaseId !== undefined)
   const secrets = agreedSecrets(
@@ -53,7 +53,7 @@ export async function lookAtCompanion(
     ofUser.push(
       ...(await serviceUserChanges(
         companion.user,
-        installer.grants(wanted.wishes),
+        installer.grants(wanted.desired),
         image,
         passwordOf(secrets),
       )),
@@ -91,10 +91,10 @@ async function upkeep(
   const ofHosts = hosts.map(async (one) => {
     const withoutUnit = unitRemoval(one.host, installer.companion, one.found)
     if (one.releaseId === undefined) return on(one, withoutUnit)
-    if (installer.isOff?.(wanted.wishes) === true)
+    if (installer.isOff?.(wanted.desired) === true)
       return on(one, [
         ...(one.found.folder ?? []),
-        ...remembered(installer, one, wanted.wishes),
+        ...remembered(installer, one, wanted.desired),
         ...withoutUnit,
       ])
     return on(one, await installation(installer, one, { ...wanted, secrets }, nowMs))

@@ -31,16 +31,16 @@ const OF_TOPICS = ['read', 'write', 'create', 'delete', 'alter', 'describeConfig
 
 export const mirrorInstaller: Installer<WantedMirror> = {
   companion: MIRROR,
-  requiredWishes: ['from', 'port', 'memoryMiB'],
+  requiredKeys: ['from', 'port', 'memoryMiB'],
   async wanted(target, isSecure) {
     const file = settingsOf(target)
-    const desired = MIRROR.wished(file)
+    const desired = MIRROR.desired(file)
     if (desired === undefined) return null
     const [name, from] = [sourceSecretName(desired.from), sourceFileOf(desired.from, file.path)]
     const inFile = existsSync(from) ? await readSource(from).catch((error: Error) => error) : undefined
     return {
       ...target.inventory,
-      wishes: { ...desired, ...(await desiredTrust(file, isSecure)) },
+      desired: { ...desired, ...(await desiredTrust(file, isSecure)) },
       inFile,
       folder: clusterFolder(file),
       secrets:
@@ -65,14 +65,14 @@ export const mirrorInstaller: Installer<WantedMirror> = {
   refuseRemoval: refuseMirrorRemoval,
   async besides({ wanted, able, secrets }) {
     if (wanted === null || able.length === 0) return {}
-    const { inFile, wishes, folder } = wanted
-    const name = sourceSecretName(wishes.from)
+    const { inFile, desired, folder } = wanted
+    const name = sourceSecretName(desired.from)
     const used = secrets.get(name)?.text
     if (used === undefined) {
       const why =
         inFile instanceof Error
           ? inFile.message
-          : `${wishes.from} does not exist, and the hosts have no copy of it`
+          : `${desired.from} does not exist, and the hosts have no copy of it`
       throw new ProvisionError(
         `mirror.from: ${why}\nThe mirror needs that file once, with the settings of a Java client for the source. Nothing was changed.`,
       )
@@ -84,7 +84,7 @@ export const mirrorInstaller: Installer<WantedMirror> = {
     const why =
       inFile instanceof Error
         ? inFile.message
-        : `${wishes.from} has different ones. To use them: npm run provision -- mirror start`
+        : `${desired.from} has different ones. To use them: npm run provision -- mirror start`
     return { remarks: [`the mirror keeps its settings for the source. ${why}`] }
   },
 }

@@ -15,15 +15,15 @@ const METHODS = { none: 'NONE', optional: 'OPTIONAL', required: 'BASIC' }
 
 export const schemasInstaller: Installer<Wanted<DesiredRegistry>> = {
   companion: SCHEMAS,
-  requiredWishes: ['port', 'memoryMiB'],
+  requiredKeys: ['port', 'memoryMiB'],
   async wanted(target, isSecure) {
     const file = settingsOf(target)
-    const desired = SCHEMAS.wished(file)
+    const desired = SCHEMAS.desired(file)
     if (desired === undefined) return null
     const own = typeof file.schemas === 'object' ? file.schemas.tls : undefined
     return {
       ...target.inventory,
-      wishes: { ...desired, ...(await desiredTrust(file, isSecure)) },
+      desired: { ...desired, ...(await desiredTrust(file, isSecure)) },
       certificate: own && (await readOwnCertificate(own, 'schemas.tls')),
       authority: authorityPlace(target),
       secrets: new Map(),

@@ -47,8 +47,8 @@ export async function wantedWorkers(target: HostsTarget, isSecure: boolean): Pro
   const { memoryMiB, port, read = [], write = [] } = connect
   const plugins = connect.plugins === undefined ? {} : await pluginsIn(connect.plugins)
   const { grants, warnings } = await judged(file, connectors, isSecure)
-  const registry = SCHEMAS.wished(file)
-  const wishes = {
+  const registry = SCHEMAS.desired(file)
+  const desired = {
     memoryMiB,
     port,
     ...(registry && { registryPort: registry.port }),
@@ -65,14 +65,14 @@ export async function wantedWorkers(target: HostsTarget, isSecure: boolean): Pro
     ],
     ...(await desiredTrust(file, isSecure)),
   }
-  if (Buffer.byteLength(jsonText(wishes)) > MOST_DESIRED_KIB * 1024)
+  if (Buffer.byteLength(jsonText(desired)) > MOST_DESIRED_KIB * 1024)
     throw new ProvisionError(
       `connect: the plugins and the permissions take more than ${MOST_DESIRED_KIB} KiB. Run large plugins in a worker of your own`,
     )
   const names = secretsIn(...Object.values(connectors)).map((name) => secretName('connectors', name))
   return {
     ...target.inventory,
-    wishes,
+    desired,
     connectors,
     warnings,
     secrets: await secretsInFolder(clusterFolder(file), names),
@@ -92,7 +92,7 @@ async function judged(
   ])
   const { path: file, connect = {} } = clusterFile
   const given = {
-    ...registryKeys(SCHEMAS.wished(clusterFile)?.port, false),
+    ...registryKeys(SCHEMAS.desired(clusterFile)?.port, false),
     'bootstrap.servers': 'any:9092',
     'plugin.path': connect.plugins ?? '',
     ...groupSettingsOf(asProperties(connect.settings)),

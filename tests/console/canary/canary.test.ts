@@ -171,7 +171,7 @@ test(
       report: undefined,
       quietMs: 0,
     }))
-    const scene = { place: PLACE, picture: snapshot.current, nodes: watched, self: 1, nowMs: 0 }
+    const scene = { place: PLACE, snapshot: snapshot.current, nodes: watched, self: 1, nowMs: 0 }
     const canSee = (kind: 'canary-fails' | 'clients-refused'): boolean =>
       watch.canSee(findingsOf([{ kind, about: '1 from 2', text: '' }], PLACE)[0]!, scene)!
     expect([canSee('canary-fails'), canSee('clients-refused')]).toEqual([false, false])

@@ -73,7 +73,7 @@ beforeAll(async () => {
     secure: ADMIN,
     settings: { managedUsers: ['shop'], web: { accounts } },
   })
-  await waitUntil(() => web.running.picture.current.groups.size === 2, 'the picture has the groups')
+  await waitUntil(() => web.running.snapshot.current.groups.size === 2, 'the snapshot has the groups')
   boss = await visitor('boss')
   ann = await visitor('ann')
 })
@@ -166,7 +166,7 @@ test("an administrator of the page has no more than the Kafka user's rights", as
     () => ann.call(changes.deleteOffsets, { group: 'billing', topic: 'orders' }),
     () => ann.call(listClients, {}),
     () => ann.call(getBrokerSettings, {}),
-    () => ann.call(moves.planMoves, { wish: { of: 'node', node: 1 } }),
+    () => ann.call(moves.planMoves, { request: { of: 'node', node: 1 } }),
     () => ann.call(moves.setThrottle, { bytesPerSecond: null }),
     () => ann.call(access.setPassword, { user: 'eve', isNew: true }),
     () => ann.call(access.addRules, { rules: [acl('allow ann all Topic:*')] }),
@@ -190,9 +190,9 @@ test('a move of a hidden topic stays hidden, and its throttle goes after the vis
   )
   await producer.close()
   const mover = await visitor('boss')
-  const wish = { of: 'topic', topic: 'salaries', nodes: [2] } as const
-  const { basis } = await mover.call(moves.planMoves, { wish })
-  await mover.call(moves.startMoves, { wish, basis, bytesPerSecond: 1024 })
+  const request = { of: 'topic', topic: 'salaries', nodes: [2] } as const
+  const { basis } = await mover.call(moves.planMoves, { request })
+  await mover.call(moves.startMoves, { request, basis, bytesPerSecond: 1024 })
   await mover.call(logOut, {})
   await waitUntil(async () => (await boss.call(moves.getMoves, {})).moves.length === 1, 'the move shows')
   const ops = await visitor('ops')

@@ -42,7 +42,7 @@ await describeInBrowser('changes', (open) => {
 
   /** Opens a view, and the dialog of one of its buttons. */
   async function begin(address: string, button: string) {
-    await web.running.picture.refresh()
+    await web.running.snapshot.refresh()
     const page = await open(`${web.url}#/${address}`)
     await click(page, button)
     await allowChangesIn(page)

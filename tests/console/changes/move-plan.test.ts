@@ -67,7 +67,7 @@ test.each([
   [{ nodes: [1, 1001] }, /has no node 1001/],
   [{ nodes: [3] }, /Node 3 is down/],
   [{ partition: 1 }, /no partition 1/],
-])('the wish %j is refused', (wrong, message) => {
+])('the request %j is refused', (wrong, message) => {
   const layout = layoutOf([[1]], [node(1), node(2), node(3, { running: [] })])
   expect(() => planOf(layout, { of: 'partition', topic: 't', partition: 0, nodes: [2], ...wrong })).toThrow(
     message,

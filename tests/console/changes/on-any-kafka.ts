@@ -63,11 +63,11 @@ export function changesOn(start: () => Promise<string[]>): void {
       .map(({ offset }) => offset)
   const shows = (name: string) =>
     waitUntil(async () => {
-      await web.running.picture.refresh()
+      await web.running.snapshot.refresh()
       return (
-        web.running.picture.current.topics.get(name)?.partitions.every(({ end }) => end !== null) ?? false
+        web.running.snapshot.current.topics.get(name)?.partitions.every(({ end }) => end !== null) ?? false
       )
-    }, `the picture has ${name}`)
+    }, `the snapshot has ${name}`)
 
   /** Each partition gets `records` records, an hour apart. The last one is half an hour old. */
   async function fill(topic: NewTopic, records: number, bytes = 1): Promise<void> {
@@ -396,14 +396,14 @@ export function changesOn(start: () => Promise<string[]>): void {
   })
 
   describe('moves', () => {
-    const wish = { of: 'topic', topic: 'heavy', nodes: [2] } as const
+    const request = { of: 'topic', topic: 'heavy', nodes: [2] } as const
     const state = () => web.call(moves.getMoves, {})
     const isUnthrottled = async () =>
       (await state()).throttle === null &&
       (await setting('heavy', 'follower.replication.throttled.replicas'))?.source !== 'topic'
     async function begin(bytesPerSecond: number): Promise<string> {
-      const { basis } = await web.call(moves.planMoves, { wish })
-      await web.call(moves.startMoves, { wish, basis, bytesPerSecond })
+      const { basis } = await web.call(moves.planMoves, { request })
+      await web.call(moves.startMoves, { request, basis, bytesPerSecond })
       await waitUntil(
         async () => (await state()).moves.length === 1 && (await state()).throttle !== null,
         'the move shows',
@@ -414,7 +414,7 @@ export function changesOn(start: () => Promise<string[]>): void {
     beforeAll(() => fill({ name: 'heavy', assignment: [[1]] }, 16, 500_000))
 
     test('a cancelled move leaves the replicas as they were, and no throttle', async () => {
-      const plan = await web.call(moves.planMoves, { wish })
+      const plan = await web.call(moves.planMoves, { request })
       expect(plan.moves).toEqual([
         { topic: 'heavy', partition: 0, from: [1], to: [2], bytes: expect.closeTo(8e6, -5) },
       ])
@@ -423,7 +423,7 @@ export function changesOn(start: () => Promise<string[]>): void {
         throttle: { bytesPerSecond: 1024, isWatched: true },
         started: { partitions: 1 },
       })
-      await expect(web.call(moves.planMoves, { wish })).rejects.toMatchObject({ code: 'busy' })
+      await expect(web.call(moves.planMoves, { request })).rejects.toMatchObject({ code: 'busy' })
       await web.call(moves.cancelMoves, { partitions: [{ topic: 'heavy', partition: 0 }] })
       await waitUntil(isUnthrottled, 'the throttle is gone')
       expect(await replicasOf('heavy')).toEqual([[1]])
@@ -468,7 +468,9 @@ export function changesOn(start: () => Promise<string[]>): void {
       await waitUntil(isUnthrottled, 'the throttle is gone')
       expect(await listReassignments(client)).toEqual([])
       expect(await replicasOf('heavy')).toEqual([[2]])
-      await expect(web.call(moves.startMoves, { wish, basis, bytesPerSecond: null })).rejects.toMatchObject({
+      await expect(
+        web.call(moves.startMoves, { request, basis, bytesPerSecond: null }),
+      ).rejects.toMatchObject({
         code: 'changed',
       })
     })
@@ -476,8 +478,8 @@ export function changesOn(start: () => Promise<string[]>): void {
     test('a partition gets another preferred leader, and the election makes it lead', async () => {
       await fill({ name: 'led', assignment: [[1, 2]] }, 1)
       const turned = { of: 'partition', topic: 'led', partition: 0, nodes: [2, 1] } as const
-      const { basis } = await web.call(moves.planMoves, { wish: turned })
-      await web.call(moves.startMoves, { wish: turned, basis, bytesPerSecond: 1024 })
+      const { basis } = await web.call(moves.planMoves, { request: turned })
+      await web.call(moves.startMoves, { request: turned, basis, bytesPerSecond: 1024 })
       await waitUntil(async () => (await state()).notPreferred === 1, 'the order changes')
       expect((await state()).throttle).toBeNull()
       expect(await web.call(moves.electPreferred, {})).toEqual({ elected: 1, failed: 0 })

@@ -12,8 +12,8 @@ tieredTest('ending tiering, deleting and emptying name the records in the bucket
   const remark = (text: string) => expect.objectContaining({ text: expect.stringContaining(text) })
   try {
     await waitUntil(
-      () => web.running.picture.current.topics.get(name)?.tiering !== undefined,
-      'the picture has the settings',
+      () => web.running.snapshot.current.topics.get(name)?.tiering !== undefined,
+      'the snapshot has the settings',
     )
     const settings = [
       { name: 'remote.storage.enable', value: 'false' },

@@ -60,7 +60,7 @@ await describeInBrowser('the messages of a topic', (open) => {
       path: '/kafka/',
       more: (context) => startMessages(context, { ...BOUNDS, searchBytes: 10 * MiB }),
     })
-    await web.running.picture.refresh()
+    await web.running.snapshot.refresh()
   })
   afterAll(() => web.stop())
 
@@ -91,7 +91,7 @@ await describeInBrowser('the messages of a topic', (open) => {
       .values()
       .map((n) => ({ key: `order-${n}`, value: String(n) }))
     await scene.topic({ name: 'million', partitions: 6 }, records)
-    await web.running.picture.refresh()
+    await web.running.snapshot.refresh()
     const page = await visit('million', 'by=key&q=order-7')
     await sees(page, /of 1,000,000 offsets.*Stopped/)
     expect(await rowsOf(page).allInnerTexts()).toEqual([expect.stringContaining('order-7\t')])
@@ -127,7 +127,7 @@ await describeInBrowser('the messages of a topic', (open) => {
         values.map((value) => ({ value })),
       )
       await server.register('avro-value', avroOrder(NOTE))
-      await own.running.picture.refresh()
+      await own.running.snapshot.refresh()
       const page = await open(`${own.url}#/topics/avro/messages`)
       await sees(page, 'not decoded')
       await button(page, 'Produce').click()

@@ -57,7 +57,7 @@ class Scene {
     endings.push(() => this.brokers.stop())
   }
 
-  get picture(): ClusterSnapshot {
+  get snapshot(): ClusterSnapshot {
     return this.source.current
   }
 
@@ -93,7 +93,7 @@ class Scene {
   /** Moves the clock in steps, so that brokers that answer never count as silent. */
   until(what: string, holds: (snapshot: ClusterSnapshot) => unknown): Promise<void> {
     return waitUntil(() => {
-      if (holds(this.picture)) return true
+      if (holds(this.snapshot)) return true
       this.clock.advance(200)
       return false
     }, what)
@@ -106,7 +106,7 @@ class Scene {
       this.clock.advance(1000)
       await this.source.refresh()
     }
-    return this.picture
+    return this.snapshot
   }
 
   async write(topic: string, partition: number, count: number, timestamp = Date.now()): Promise<void> {
@@ -143,12 +143,12 @@ test('it shows topics, disks and lag without being asked, and follows changes', 
   await scene.write('__proto__', 0, 10)
   await scene.commit('<b>\n', '__proto__', 2, 0)
   scene.watch()
-  expect(scene.picture).toMatchObject({ isComplete: false, unreachable: null, seenMs: null })
+  expect(scene.snapshot).toMatchObject({ isComplete: false, unreachable: null, seenMs: null })
   await waitUntil(
-    () => scene.picture.isComplete && scene.picture.topics.get('__proto__')!.cleanup !== null,
-    'a whole picture',
+    () => scene.snapshot.isComplete && scene.snapshot.topics.get('__proto__')!.cleanup !== null,
+    'a whole snapshot',
   )
-  expect(scene.picture.topics.get('__proto__')).toMatchObject({
+  expect(scene.snapshot.topics.get('__proto__')).toMatchObject({
     minInsyncReplicas: 2,
     cleanup: 'delete',
     retentionMs: -1,
@@ -164,7 +164,7 @@ test('it shows topics, disks and lag without being asked, and follows changes', 
       { leader: 2, start: 0, end: 0, bytes: [0, 0] },
     ],
   })
-  expect(scene.picture.groups.get('<b>\n')).toMatchObject({ state: 'Empty', lag: 8, error: null })
+  expect(scene.snapshot.groups.get('<b>\n')).toMatchObject({ state: 'Empty', lag: 8, error: null })
   const before = await scene.after(0)
   expect(before.limits).toEqual([])
   expect(before.nodes).toMatchObject(
@@ -223,9 +223,9 @@ test('it finds the age of records that are older than the console', async () => 
   await scene.commit('later', 'orders', 0)
   scene.watch()
   for (let round = 0; round < 14; round++) await scene.source.refresh()
-  expect(['late', 'later'].map((id) => Math.round(scene.picture.groups.get(id)!.lagSeconds! / 3600))).toEqual(
-    [3, 30],
-  )
+  expect(
+    ['late', 'later'].map((id) => Math.round(scene.snapshot.groups.get(id)!.lagSeconds! / 3600)),
+  ).toEqual([3, 30])
 })
 
 test.each(['classic', 'consumer'] as const)(
@@ -267,7 +267,7 @@ test('a lost broker costs only its own partitions and groups, and its return men
   )
   await scene.brokers.stop(2)
   scene.clock.advance(1000)
-  await waitUntil(() => scene.picture.nodes[1]!.brokers[0]!.silence !== null, 'silence after one second')
+  await waitUntil(() => scene.snapshot.nodes[1]!.brokers[0]!.silence !== null, 'silence after one second')
   await scene.write('orders', 0, 5)
   await scene.until('no leader', ({ topics }) => topics.get('orders')!.partitions[1]!.leader === null)
   const snapshot = await scene.after(6000)
@@ -316,7 +316,7 @@ test.each([
       nodes[1]!.brokers[0]!.silence === null &&
       (silence === null) === (nodes[0]!.brokers[0]!.silence === null),
   )
-  expect(scene.picture.nodes.map(({ brokers }) => brokers[0])).toMatchObject([
+  expect(scene.snapshot.nodes.map(({ brokers }) => brokers[0])).toMatchObject([
     { isListed: true, silence },
     { silence: null },
   ])
@@ -352,9 +352,9 @@ test('expected brokers that never ran are on their nodes, and a move shows', asy
   scene.proxies.get(1)!.swallowsFetches = true
   allChecked(await alterReassignments(scene.client, [{ topic: 'orders', partition: 0, replicas: [2] }]))
   await scene.until('the move', ({ topics }) => topics.get('orders')?.partitions[0]!.move)
-  expect(scene.picture.topics.get('orders')!.partitions[0]!.move).toEqual({ adding: [2], removing: [1] })
-  expect(scene.picture.quorum).toBeNull()
-  expect(scene.picture.nodes[0]!.brokers).toEqual([
+  expect(scene.snapshot.topics.get('orders')!.partitions[0]!.move).toEqual({ adding: [2], removing: [1] })
+  expect(scene.snapshot.quorum).toBeNull()
+  expect(scene.snapshot.nodes[0]!.brokers).toEqual([
     { ...brokers[0], isListed: true, silence: null },
     { id: 1001, port, isListed: false, silence: `Nothing listens at 127.0.0.1:${port}.`, isRefused: true },
   ])
@@ -385,11 +385,11 @@ test('many groups take one request, and a request each before Kafka 3.0', async 
     .set(DescribeQuorum.key, -1)
     .set(DescribeLogDirs.key, 1)
   expect(await requestsOfRound()).toBe(20)
-  expect(scene.picture.limits).toEqual([
+  expect(scene.snapshot.limits).toEqual([
     expect.stringContaining('before 3.0'),
     expect.stringContaining('members of the quorum'),
   ])
-  expect(scene.picture.nodes[0]!.disks).toMatchObject([{ totalBytes: null, logBytes: expect.any(Number) }])
+  expect(scene.snapshot.nodes[0]!.disks).toMatchObject([{ totalBytes: null, logBytes: expect.any(Number) }])
 })
 
 test('a refused request is a sentence, and a wrong password is the reason why nothing answers', async () => {
@@ -415,5 +415,5 @@ test('it names advertised.listeners if only the bootstrap address works', async 
   await scene.until('the advice', ({ limits }) =>
     limits.some((limit) => limit.includes('advertised.listeners')),
   )
-  expect(scene.picture.unreachable).toBeNull()
+  expect(scene.snapshot.unreachable).toBeNull()
 })

@@ -29,7 +29,7 @@ beforeAll(async () => {
   admin.close()
   const clock = { ...systemClock, now: () => Date.now() + skippedMs }
   web = await startTestConsole({ bootstrap: brokers.address(1), secure: ADMIN, clock })
-  await waitUntil(() => web.running.picture.current.topics.has('salaries'), 'the picture has the topics')
+  await waitUntil(() => web.running.snapshot.current.topics.has('salaries'), 'the snapshot has the topics')
 })
 afterAll(async () => {
   await web.stop()

@@ -86,7 +86,7 @@ async function start(settings: TestConsoleOptions['settings'] = {}): Promise<Tes
     more,
     settings,
   })
-  await waitUntil(() => started.running.picture.current.groups.size === 2, 'the picture has the groups')
+  await waitUntil(() => started.running.snapshot.current.groups.size === 2, 'the snapshot has the groups')
   return started
 }
 
@@ -144,8 +144,8 @@ test.each([
 })
 
 test('a console that has not read the cluster yet still hides names', async () => {
-  const unread = { ...web.running.picture.current, isComplete: false, topics: new Map(), groups: new Map() }
-  const around = { settings: web.settings, clock, picture: new Changeable(unread) }
+  const unread = { ...web.running.snapshot.current, isComplete: false, topics: new Map(), groups: new Map() }
+  const around = { settings: web.settings, clock, snapshot: new Changeable(unread) }
   const ops = await KafkaLogin.open(around, 'ops', PASSWORD)
   expect(await ops!.sight()).toMatchObject({ cluster: true, isWhole: false })
 })
@@ -172,7 +172,7 @@ test('Kafka decides a change, and a new topic is in sight at once', async () => 
   await ann.allowChanges()
   await expect(ann.call(create, { name: 'other' })).rejects.toMatchObject({ code: 'forbidden' })
   await ann.call(create, { name: 'orders-new' })
-  await web.running.picture.refresh()
+  await web.running.snapshot.refresh()
   expect((await ann.call(look, {})).sees).toContain('orders-new')
 })
 
@@ -276,7 +276,7 @@ test("a console takes over its neighbour's valid logins, and trusts them for thr
       clock: { ...clock, now: () => Date.now() + laterMs },
       logger: silentLogger,
     },
-    new Changeable({ ...web.running.picture.current, unreachable: 'No broker answers.' }),
+    new Changeable({ ...web.running.snapshot.current, unreachable: 'No broker answers.' }),
     { share: () => () => new Map([[2, { value: value as never, heardMs: Date.now() }]]) },
   )
   await waitUntil(() => known.of('boss') !== undefined, 'the login is taken over').finally(() => known.stop())

@@ -26,7 +26,7 @@ test.each<[kind: string, what: string, node: number | null, (scene: Scene) => vo
   ],
   [
     'partitions-offline',
-    'the picture is old',
+    'the snapshot is old',
     null,
     (scene) => scene.set({ offsetsMs: scene.clock.now() - HOUR_MS }),
   ],

@@ -84,7 +84,7 @@ describe('a group with the topics orders and retry', () => {
   /** The function lets 10 s pass. Without an offset, the group keeps up in that topic. With null, it has no offset there. */
   async function shop(except: string[] = [], isMirrored = false) {
     const scene = await settled('other', { 'group-still': { except } })
-    const usual = scene.picture.topics.get('orders')!
+    const usual = scene.snapshot.topics.get('orders')!
     let end = 1_000
     function step(orders?: Offset | null, retry?: Offset): string[] {
       const partitions = [partition({ end: (end += 10) })]
@@ -275,7 +275,7 @@ test('consumers that join again and again are not called stopped', async () => {
 
 test("a transaction that may have the group's offsets is named", async () => {
   const scene = await settled('other')
-  const orders = scene.picture.topics.get('orders')!
+  const orders = scene.snapshot.topics.get('orders')!
   const name = '__consumer_offsets'
   scene.set({
     topics: new Map([

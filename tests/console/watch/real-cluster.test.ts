@@ -90,7 +90,7 @@ await describeWith(etcd, 'on a quorum of etcd', (program) => {
       why: '',
       command: '',
     } as const
-    await waitUntil(() => watch.canSee!(offline), 'the picture is complete')
+    await waitUntil(() => watch.canSee!(offline), 'the snapshot is complete')
   }, TIMEOUT_MS)
 
   afterAll(() => watch.stop())

@@ -55,7 +55,7 @@ async function started(stack: AsyncDisposableStack) {
     async skip(ms: number) {
       for (const stepMs of [0, ms]) {
         skippedMs += stepMs
-        const { picture: snapshot } = scene.page.running
+        const { snapshot } = scene.page.running
         const nowMs = clock.now()
         await waitUntil(
           () =>
@@ -67,7 +67,7 @@ async function started(stack: AsyncDisposableStack) {
                   snapshot.current.hasAllGroups === true &&
                   snapshot.current.offsetsMs! > nowMs,
               ),
-          'a new picture',
+          'a new snapshot',
         )
       }
     },
@@ -77,7 +77,7 @@ async function started(stack: AsyncDisposableStack) {
     /** Waits until `doctor` would show just these problems of groups. */
     async expectReported(...patterns: RegExp[]) {
       const check = async (): Promise<boolean> => {
-        await scene.page.running.picture.refresh()
+        await scene.page.running.snapshot.refresh()
         const { findings } = parseHealth(readFileSync(path.join(stateFolder, HEALTH_FILE), 'utf8'))!.report!
         const own = findings.filter(({ kind }) => /^(?:group-(?!late)|transaction)/.test(kind))
         expect(own.map(({ problem }) => problem)).toEqual(patterns.map((one) => expect.stringMatching(one)))
@@ -155,7 +155,7 @@ test('an open transaction is named, and its aborted records wait for nobody', as
   await scene.expectReported()
 
   await producer.transaction(() => producer.sendAll(records(5)))
-  const { picture: snapshot } = scene.page.running
+  const { snapshot } = scene.page.running
   await waitUntil(
     () => snapshot.refresh().then(() => snapshot.current.groups.get('billing')!.lag === 32),
     'the marker',

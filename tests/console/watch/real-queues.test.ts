@@ -72,9 +72,9 @@ afterAll(async () => {
 async function skip(ms: number): Promise<void> {
   for (const stepMs of [0, ms]) {
     skippedMs += stepMs
-    const [{ picture: snapshot }, nowMs] = [page.running, clock.now()]
+    const [{ snapshot }, nowMs] = [page.running, clock.now()]
     const isNew = (): boolean => snapshot.current.hasAllGroups === true && snapshot.current.offsetsMs! > nowMs
-    await waitUntil(() => snapshot.refresh().then(isNew), 'a new picture')
+    await waitUntil(() => snapshot.refresh().then(isNew), 'a new snapshot')
   }
 }
 
@@ -166,7 +166,7 @@ test('one job without workers is reported with its age, and no view takes the qu
   expect(reported().queues).toEqual([
     { group: 'mail', workers: 0, backlog: 1, ageSeconds: expect.closeTo(185, -1.5), deadLetters: 0 },
   ])
-  const metrics = metricsOf(page.running.picture.current)
+  const metrics = metricsOf(page.running.snapshot.current)
   expect(metrics).toContain('kafka_sharegroup_lag{sharegroup="mail",topic="mail",partition="0"} 1\n')
   expect(metrics).toMatch(/^kafka_sharegroup_lag_seconds\{sharegroup="mail",topic="mail"\} [12]\d\d$/m)
   expect(new Set(metrics.match(/consumergroup="\w+"/g))).toEqual(new Set(['consumergroup="audit"']))
@@ -229,7 +229,7 @@ test('workers that hang are named', async () => {
   using _ = { [Symbol.dispose]: hang.resolve }
   work('video', () => hang.promise)
   await waitUntil(
-    () => skip(0).then(() => Boolean(page.running.picture.current.groups.get('video')?.offsets[0]?.member)),
+    () => skip(0).then(() => Boolean(page.running.snapshot.current.groups.get('video')?.offsets[0]?.member)),
     'the worker',
   )
   await skip(2 * MINUTE_MS)
@@ -258,7 +258,7 @@ test.each([
     await obey(finding)
     await until(name, { deadLetters: 2, lag: 0 })
     await expectFound(name)
-    expect(metricsOf(page.running.picture.current)).toContain(
+    expect(metricsOf(page.running.snapshot.current)).toContain(
       `kafka_sharegroup_dead_letters_total{sharegroup="${name}",topic="${name}"} 2\n`,
     )
   },
@@ -275,9 +275,9 @@ test('the bookmark of a redrive is no queue without workers', async () => {
   expect(await runOurs(redrive)).toMatchObject({ code: 0 })
   await until('post', { deadLetters: 2 })
   await skip(3 * MINUTE_MS)
-  expect(page.running.picture.current.groups.get('post.redrive')).toMatchObject({ lag: 1 })
+  expect(page.running.snapshot.current.groups.get('post.redrive')).toMatchObject({ lag: 1 })
   await expectFound('post.redrive')
-  expect(queuesIn(page.running.picture.current)!.map(({ group }) => group)).not.toContain('post.redrive')
+  expect(queuesIn(page.running.snapshot.current)!.map(({ group }) => group)).not.toContain('post.redrive')
 })
 
 test('a queue that reads its own dead letters gets its settings shown', async () => {

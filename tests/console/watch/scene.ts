@@ -109,7 +109,7 @@ export class Scene {
     metrics: 'kafka_runtime_uptime_seconds 86400\n',
     uptimeMs: 86_400_000,
   }
-  picture: ClusterSnapshot = {
+  snapshot: ClusterSnapshot = {
     revision: 1,
     clusterId: 'c',
     seenMs: this.clock.now(),
@@ -164,7 +164,7 @@ export class Scene {
       ...(place === 'hosts' && { self }),
     }
     const { clock, host } = this
-    const current = (): ClusterSnapshot => this.picture
+    const current = (): ClusterSnapshot => this.snapshot
     const known = <T>(value: T | undefined): Promise<T> =>
       value === undefined ? Promise.reject(new Error('no answer')) : Promise.resolve(value)
     this.watch = startWatch(
@@ -253,12 +253,12 @@ export class Scene {
   }
 
   set(fields: Partial<ClusterSnapshot>): void {
-    this.picture = { ...this.picture, ...fields }
-    this.#listener?.(this.picture)
+    this.snapshot = { ...this.snapshot, ...fields }
+    this.#listener?.(this.snapshot)
   }
 
   setNode(id: number, fields: Partial<NodeSnapshot>): void {
-    this.set({ nodes: this.picture.nodes.map((node) => (node.id === id ? { ...node, ...fields } : node)) })
+    this.set({ nodes: this.snapshot.nodes.map((node) => (node.id === id ? { ...node, ...fields } : node)) })
   }
 
   setBroker(id: number, isListed: boolean, silence: string | null): void {

@@ -161,7 +161,7 @@ export class SimulatedConsole {
       isInternal: false,
       minInsyncReplicas: 1,
       cleanup: 'delete',
-      partitions: this.#partitions.get(name)!.map((one) => one.picture()),
+      partitions: this.#partitions.get(name)!.map((one) => one.snapshot()),
     })
     return {
       ...FIRST,
@@ -169,7 +169,7 @@ export class SimulatedConsole {
       layout: 1,
       offsetsMs: nowMs,
       topics: new Map(apps.map((app) => [app.name, topicOf(app)])),
-      groups: new Map(this.#groups.map((group) => [group.id, group.picture(topics, moment)])),
+      groups: new Map(this.#groups.map((group) => [group.id, group.snapshot(topics, moment)])),
       transactions: apps.flatMap(({ name, transactionMs: startMs }) =>
         startMs === null
           ? []

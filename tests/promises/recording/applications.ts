@@ -152,7 +152,7 @@ export async function recordConsoleLogin(): Promise<void> {
   await withConsole(
     { folder: PLACE, address },
     async (page) => {
-      await waitUntil(() => page.running.picture.current.isComplete, 'the console sees the broker')
+      await waitUntil(() => page.running.snapshot.current.isComplete, 'the console sees the broker')
       await page.logIn(user, password)
       const file = path.join(PLACE, 'console/known-logins.json')
       await waitUntil(() => existsSync(file), 'the login is stored')

@@ -117,7 +117,7 @@ export function untilReported(page: TestConsole, text: string): Promise<void> {
   const file = path.join(page.settings.stateFolder, HEALTH_FILE)
   return waitUntil(
     () =>
-      page.running.picture
+      page.running.snapshot
         .refresh()
         .then(() => existsSync(file) && readFileSync(file, 'utf8').includes(text)),
     text,

@@ -56,10 +56,10 @@ test('the footprint names every path that apply writes, so that destroy finds it
   ]
   const trial = new ProvisioningTrial()
   serveWorkers(trial)
-  const schemas = { ...consolesWith(), wishes: { port: 8081, memoryMiB: 384 } }
+  const schemas = { ...consolesWith(), desired: { port: 8081, memoryMiB: 384 } }
   const mirror = {
     ...consolesWith(),
-    wishes: { from: 'old', port: 9410, memoryMiB: 512 },
+    desired: { from: 'old', port: 9410, memoryMiB: 512 },
     secrets: new Map([[sourceSecretName('old'), { text: 'bootstrap.servers=old:9092', setMs: 0 }]]),
   }
   await trial.apply({

@@ -81,7 +81,7 @@ test('the preview says what the earlier kit would refuse in cluster.yaml, and wh
 })
 
 describe('with a schema registry', () => {
-  const schemas = { ...consolesWith(), wishes: { port: 8081, memoryMiB: 384 } }
+  const schemas = { ...consolesWith(), desired: { port: 8081, memoryMiB: 384 } }
   const REFUSAL = /release r1 cannot run the schema registry[^]*rollback --turn-off schemas$/
 
   async function withRegistryIn(...folders: string[]): Promise<ProvisioningTrial> {

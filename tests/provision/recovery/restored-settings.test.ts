@@ -61,8 +61,8 @@ test('a topic from the bucket has the retention of cluster.yaml from its first m
     configs: {},
     stored: { partitions: [{ oldestMs: 0, sizeBytes: 9 }] },
   } as unknown as PlacedTopic
-  const wished = { audit: { settings: { 'retention.ms': -1 } } }
-  expect(safeTopic(planned, { brokers: files, wished, nowMs: Date.now() }).topic.configs).toEqual({
+  const desired = { audit: { settings: { 'retention.ms': -1 } } }
+  expect(safeTopic(planned, { brokers: files, desired, nowMs: Date.now() }).topic.configs).toEqual({
     'retention.ms': '-1',
   })
 })

@@ -25,8 +25,8 @@ test('console and worker get the same files and units as from 632c876d', async (
   const [consoles, workers] = [consolesWith(keys), (await workersWith(keys))!]
   await trial.apply({
     security: await wantedSecurity(trial.hosts(), CLUSTER_FILE),
-    consoles: { ...consoles, secrets, wishes: { ...consoles.wishes, trust: 'PEM' } },
-    workers: { ...workers, secrets, wishes: { ...workers.wishes, trust: 'PEM', plugins: { 'a.ts': '' } } },
+    consoles: { ...consoles, secrets, desired: { ...consoles.desired, trust: 'PEM' } },
+    workers: { ...workers, secrets, desired: { ...workers.desired, trust: 'PEM', plugins: { 'a.ts': '' } } },
   })
   expect(filesOf(trial, /console|connect|logrotate/)).toEqual([
     '/etc/brokerkit-connect root:root 0755 e3b0c442',
@@ -54,15 +54,15 @@ test('registry and mirror get the same files and units as from e3b0b3a9', async 
     'name: demo\nnodes: [{ id: 1, address: 10.0.1.11 }]\nmirror: { from: old }',
     newPath('cluster.yaml'),
   )
-  const desired = MIRROR.wished(clusterFile)!
+  const desired = MIRROR.desired(clusterFile)!
   const source = [sourceSecretName('old'), { text: 'bootstrap.servers=old:9092', setMs: 1 }] as const
   await trial.apply({
     security: await wantedSecurity(trial.hosts(), CLUSTER_FILE),
-    schemas: { ...consolesWith(), secrets, wishes: { port: 8081, memoryMiB: 384, trust: 'PEM' } },
+    schemas: { ...consolesWith(), secrets, desired: { port: 8081, memoryMiB: 384, trust: 'PEM' } },
     mirror: {
       ...consolesWith(),
       secrets: new Map([...secrets, source]),
-      wishes: { ...desired, trust: 'PEM' },
+      desired: { ...desired, trust: 'PEM' },
     },
   })
   expect(filesOf(trial, /schemas|mirror/)).toEqual([

@@ -72,7 +72,7 @@ test('a connector goes before its rights and comes after them, and no worker res
     '-topics=orders',
     '+topics=payments',
   ])
-  expect((await apply(edited)).filter((what) => !what.includes(CONNECT_FILES.wishes))).toEqual([
+  expect((await apply(edited)).filter((what) => !what.includes(CONNECT_FILES.desired))).toEqual([
     'removed the connector b. Its offsets stay',
     expect.stringMatching(/^granted brokerkit-connect: read Topic:payments; revoked .*Topic:old/),
     'changed the connector a',
@@ -142,7 +142,7 @@ test('a replaced host gets its worker and plugins from the others, and a plugin 
   const workers = (await workersWith({ connectors: {} }))!
   const wanted = {
     security,
-    workers: { ...workers, wishes: { ...workers.wishes, plugins: { 'mine.ts': 'export {}' } } },
+    workers: { ...workers, desired: { ...workers.desired, plugins: { 'mine.ts': 'export {}' } } },
   }
   await trial.apply(wanted)
   const { entries, processes, enabled } = trial.machine(1)

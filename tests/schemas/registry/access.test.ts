@@ -59,7 +59,7 @@ beforeAll(async () => {
   await brokers.start(1)
   const admin = new Cluster({ bootstrap: brokers.address(1), login: ADMIN })
   await createAcls(admin, [
-    ...aclsOf('own', schemasInstaller.grants(SCHEMAS.wished({ schemas: true } as never)!)),
+    ...aclsOf('own', schemasInstaller.grants(SCHEMAS.desired({ schemas: true } as never)!)),
     ...aclsOf('shop', [['write', 'Topic', 'orders']]),
     ...aclsOf('reader', [['read', 'Topic', 'orders']]),
     ...aclsOf('owner', [['alter', 'Topic', 'orders']]),

@@ -25,10 +25,10 @@ beforeEach(() => {
 
 function remember(online: readonly string[]): () => Promise<void> {
   const healths = config.logDirs.map((path) => ({ path, isOnline: online.includes(path) }))
-  return rememberClock({ clock, logs: { healths }, logger: silentLogger, surroundings: context })
+  return rememberClock({ clock, logs: { healths }, logger: silentLogger, context })
 }
 
-const recall = () => recallClock({ config, surroundings: context })
+const recall = () => recallClock({ config, context })
 
 test('saves the state of the clock at once, every minute, and when the broker stops', async () => {
   const stop = remember(['/a', '/b'])

@@ -23,7 +23,7 @@ test('each node gets a registry, and its console and worker find it', async () =
     security: await wantedSecurity(trial.hosts(), CLUSTER_FILE),
     consoles: consolesWith(keys),
     workers: await workersWith(keys),
-    schemas: { ...consolesWith(), wishes: { port: 8081, memoryMiB: 384 } },
+    schemas: { ...consolesWith(), desired: { port: 8081, memoryMiB: 384 } },
   }
   await trial.apply(wanted)
   expect((await trial.apply(wanted)).changes).toEqual([])
