@@ -634,6 +634,12 @@ const ENTRIES = {
     fix: () =>
       fix`to reboot one node at a time (docs/runbooks/patches.md): [[${PROVISION} restart --reboot]]`,
   },
+  'release-too-old': {
+    severity: 'notice',
+    cause: 'a cluster rolls only from the release before, and these nodes have an older one.',
+    why: 'the bucket, the alerts and the services besides the brokers are not checked. Of the commands that change the cluster, only start, stop and upgrade work.',
+    fix: () => run(`${PROVISION} upgrade --preview`),
+  },
   'release-old': {
     severity: 'notice',
     cause: 'its version was published at least 180 days ago.',

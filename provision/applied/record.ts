@@ -24,7 +24,7 @@ export interface AppliedRecord {
   readonly values: Values
   /** The oldest first. */
   readonly runs: readonly AppliedRun[]
-  /** The checkouts that made the releases, by the release's id. The kits before this record left no entry. */
+  /** The checkouts that made the releases, by the release's id. */
   readonly kits: Readonly<Record<string, Kit>>
 }
 

@@ -24,7 +24,7 @@ import { RecordedRun, whileRecorded } from './recorded-run.ts'
 import { riskLine, risksOf } from './risks.ts'
 import type { Risk } from '../plan/weakening.ts'
 import { prepareRestart, controllerLast, disruptionsOf, refuseLastCopies, restartBroker } from './roll.ts'
-import { hostsInTurn, scheduleOf } from './schedule.ts'
+import { hostsInTurn, scheduleOf, type Stage } from './schedule.ts'
 import * as services from '../steps/services.ts'
 import type { ServiceStart, PlannedHost, ReleasedHost, ServiceChange } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
@@ -73,7 +73,7 @@ export interface UnitOnNode {
 /** What is done at the same time on these nodes. */
 export interface PlannedStage {
   readonly nodes: readonly number[]
-  readonly what: 'change' | 'start' | 'restart'
+  readonly what: Stage['what']
   /** The steps whose changes are made then. */
   readonly steps: readonly string[]
   /** The services that are started or restarted. */

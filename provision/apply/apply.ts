@@ -6,21 +6,29 @@
 import { audited } from '../hosts/audit.ts'
 import { brokerProblems, quorumProblems } from '../cluster/cluster-view.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
-import { refuseUnsafeNumber } from './changed-processes.ts'
-import { changeCompanions } from './companions.ts'
+import { refuseLeavingWithReplicas } from './changed-processes.ts'
+import { changeCompanions, switchCompanions } from './companions.ts'
 import { describeDifference, type Difference } from '../plan/difference.ts'
 import { refuseDeadNames } from './dead-names.ts'
 import { lookAtCluster, type ClusterLook, type PlannedChange } from './look.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { prepareRestart, refuseLastCopies, restartBroker, type RollOptions } from './roll.ts'
-import { hostsInTurn, scheduleOf, type ChangeStage, type RestartStage, type StartStage } from './schedule.ts'
+import {
+  hostsInTurn,
+  scheduleOf,
+  type ChangeStage,
+  type RestartStage,
+  type StartStage,
+  type StopStage,
+} from './schedule.ts'
 import { probeBrokers } from '../steps/probe.ts'
 import {
   awaitBrokers,
   awaitQuorum,
   nodesOf,
   restart,
+  stopWhereRunning,
   type ServiceStart,
   type PlannedHost,
   type ReleasedHost,
@@ -65,7 +73,7 @@ export async function carryOut(
 ): Promise<Applied> {
   const idFound = idIfWhole(hosts, look)
   if (idFound !== undefined) return { clusterId: idFound, changes: [], deeds: [] }
-  await refuseUnsafeNumber(hosts, look)
+  refuseLeavingWithReplicas(hosts, look)
   const restarted = hostsInTurn(hosts, look.services, BROKER_UNIT)
   if (look.view !== undefined) {
     await refuseDeadNames(restarted, look.view)
@@ -108,6 +116,7 @@ async function carryOutAll(
   let clusterId = ''
   for (const stage of scheduleOf(hosts, look)) {
     if (stage.what === 'change') await change(hosts, stage, options, done)
+    else if (stage.what === 'stop') await stopAll(hosts, stage, options, done)
     else if (stage.what === 'restart') await takeTurn(hosts, stage, options, done)
     else if (look.withheld !== undefined)
       await options.progress.step('quorum', async (result) =>
@@ -142,14 +151,26 @@ async function change(
       const due = changes.map(({ host, pending }) => ({ node: host.inventory.id, pending }))
       return changeCompanions(companion.name, due, options, done.changes)
     }
-    await onAllHosts(hosts, (host) =>
-      inOrder(
-        changes.filter((one) => one.host === host),
-        options,
-        done.changes,
-      ),
-    )
+    await onAllHosts(hosts, changes, options, done)
     result(changes.length === 1 ? '1 change' : `${changes.length} changes`)
+  })
+}
+
+/** The brokers stop one after another, so that each hands over its leaderships. */
+async function stopAll(
+  hosts: readonly PlannedHost[],
+  { changes }: StopStage,
+  options: RollOptions,
+  done: Done,
+): Promise<void> {
+  await options.progress.step('stop', async (result) => {
+    await switchCompanions(hosts, 'stop', options)
+    for (const host of hosts) {
+      options.assertLocked()
+      await stopWhereRunning(host, BROKER_UNIT)
+    }
+    await onAllHosts(hosts, changes, options, done)
+    result('stopped all brokers, and switched their release')
   })
 }
 
@@ -234,14 +255,18 @@ export async function inOrder(
 }
 
 /**
- * Waits for all hosts even if one fails, because work that has begun there goes on. Then throws the reasons of all
- * failures.
+ * Changes all hosts at once. Waits for all even if one fails, because work that has begun there goes on. Then throws the
+ * reasons of all failures.
  */
 async function onAllHosts(
   hosts: readonly PlannedHost[],
-  work: (host: PlannedHost) => Promise<void>,
+  changes: readonly PlannedChange[],
+  options: RollOptions,
+  done: Done,
 ): Promise<void> {
-  const results = await Promise.allSettled(hosts.map((host) => work(host)))
+  const results = await Promise.allSettled(
+    hosts.map((host) => inOrder(changesOn({ changes }, host.inventory.id), options, done.changes)),
+  )
   const reasons = results.flatMap((result) =>
     result.status === 'rejected' ? [result.reason as unknown] : [],
   )
@@ -250,7 +275,7 @@ async function onAllHosts(
   throw new ProvisionError(reasons.map(({ message }) => message).join('\n'))
 }
 
-function changesOn({ changes }: ClusterLook, node: number): PlannedChange[] {
+function changesOn({ changes }: Pick<ClusterLook, 'changes'>, node: number): PlannedChange[] {
   return changes.filter(({ host }) => host.inventory.id === node)
 }
 

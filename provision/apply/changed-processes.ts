@@ -8,7 +8,6 @@ import { replicaCounts } from '../cluster/brokers-of-node.ts'
 import { BROKER_UNIT, CONFIG_FILES } from '../commands/host-layout.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { PROCESSES, processesOf } from '../plan/plan.ts'
-import { knowsProcesses } from '../steps/kept-processes.ts'
 import type { PlannedHost } from '../steps/services.ts'
 import type { ClusterLook } from './look.ts'
 
@@ -44,27 +43,8 @@ export function leavingWithReplicas(
   )
 }
 
-/** Throws ProvisionError if the look changes the number in a way that endangers replicas. Call it before any change. */
-export async function refuseUnsafeNumber(hosts: readonly PlannedHost[], look: ClusterLook): Promise<void> {
-  refuseLeavingWithReplicas(hosts, look)
-  if (addedBrokers(look).length > 0) await refuseEarlierRelease(look)
-}
-
-/** During the rolling restart, a broker of such a release could put two replicas of a new partition on one node. */
-async function refuseEarlierRelease({ changes }: ClusterLook): Promise<void> {
-  for (const { host, pending } of changes) {
-    const { kind, name, before } = pending
-    if (kind !== 'release' || name !== 'current' || before === null) continue
-    if (await knowsProcesses(host, before)) continue
-    throw new ProvisionError(
-      `${host.host.name} runs release ${before}, which supports only one broker on a node. So all nodes need the new release before ` +
-        `${PROCESSES} can be raised. Write processes: 1 in cluster.yaml, and run: npm run provision -- upgrade. Then: npm run provision -- ` +
-        `set-brokers ${processesOf(host.plan.settings)}`,
-    )
-  }
-}
-
-function refuseLeavingWithReplicas(hosts: readonly PlannedHost[], look: ClusterLook): void {
+/** Throws ProvisionError if the look removes a broker that has replicas. Call it before any change. */
+export function refuseLeavingWithReplicas(hosts: readonly PlannedHost[], look: ClusterLook): void {
   const lines = leavingWithReplicas(hosts, look)
   if (lines.length === 0) return
   const processes = processesOf(hosts[0]!.plan.settings)

@@ -11,7 +11,6 @@ import { describeDifference, type Difference } from '../plan/difference.ts'
 import { plannedMode } from '../plan/plan.ts'
 import { lastSetMs, newKey, type KeptSecrets } from '../secrets/service-secrets.ts'
 import { NOTHING_DUE, type CompanionHost, type CompanionsLook, type NodeChange } from '../steps/companion.ts'
-import { releaseCan } from '../steps/files.ts'
 import { usedBy } from '../steps/kept-host.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
 import type { RollOptions } from './roll.ts'
@@ -126,13 +125,12 @@ async function lookAgain(
 async function asTheyAre(nodes: readonly Node[], companion: Companion): Promise<CompanionHost[]> {
   return Promise.all(
     (await presentHosts(nodes)).map(async (host) => {
-      const [found, isAble, { current }, { trust }] = await Promise.all([
+      const [found, { current }, { trust }] = await Promise.all([
         readOn(host, companion),
-        releaseCan(host.host, 'current', companion.name),
         usedBy(host),
         readHostCertificates(host),
       ])
-      return { ...host, found, releaseId: isAble ? current : undefined, trust: trust?.text ?? '' }
+      return { ...host, found, releaseId: current ?? '', trust: trust?.text ?? '' }
     }),
   )
 }

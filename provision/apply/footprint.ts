@@ -8,7 +8,6 @@
  * the master keys that `destroy` leaves with the records (commands/topic-keys.ts), and
  * /run/brokerkit*, which a reboot removes.
  */
-import { GUARD_UNIT } from '../applied/old-kits.ts'
 import { AUDIT_FOLDER } from '../commands/audit.ts'
 import { STATE_FOLDER } from '../commands/kernel.ts'
 import { UNIT_FOLDER } from '../commands/units.ts'
@@ -33,6 +32,9 @@ import { AWS_LOGIN_FILES, AWS_LOGIN_FOLDER, AWS_LOGIN_TIMER } from '../steps/key
 import { NEEDRESTART_FILE } from '../steps/needrestart.ts'
 import { PROFILE_FILE, ROTATION_FILE, ROTATION_SERVICE } from '../steps/settings.ts'
 import { COMPANIONS } from '../cluster-file/companions/list.ts'
+
+/** Releases 0.3 to 0.6 installed it. It stays until `destroy`, because it keeps out the kit of 0.1, which would disable security. */
+const GUARD_UNIT = 'kit-guard.service'
 
 export const FOOTPRINT = {
   /** In the order in which they are stopped. */

@@ -16,8 +16,6 @@ import { NOTHING_DUE, type CompanionsLook, type NodeChange } from '../steps/comp
 import { lookAtDefragmentation } from '../steps/defragmentation.ts'
 import { lookAtDevice } from '../steps/device.ts'
 import { addressesOf } from '../steps/addresses.ts'
-import { queuesInUse, refuseLostServices, servicesInUse } from '../steps/kept-services.ts'
-import { refuseLackedFeatures } from '../steps/needed-features.ts'
 import { lookAtHostCheck } from '../steps/host-check.ts'
 import { lookAtKernel } from '../steps/kernel.ts'
 import { checkKmsKeys, lookAtKeyServices } from '../steps/key-services.ts'
@@ -40,14 +38,12 @@ import type { Node } from '../hosts/node.ts'
 import { UNITS, startedSettings, unitStates, type UnitStates } from '../steps/unit-states.ts'
 import { lookAtUnits } from '../steps/units.ts'
 import { lookAtUser } from '../steps/user.ts'
-import { QUEUES_FEATURE } from '../release/features.ts'
 import { copiedOn, lookAtUsers, queuesOn, type UsersLook } from '../steps/users.ts'
 import { lookAtBucket, lookAtBucketFiles } from '../steps/bucket.ts'
-import { COMPANIONS, COMPANION_NAMES, type CompanionName } from '../cluster-file/companions/list.ts'
+import { COMPANION_NAMES, type CompanionName } from '../cluster-file/companions/list.ts'
 import { readOn } from '../steps/companions/host.ts'
 import { INSTALLERS } from '../steps/companions/list.ts'
 import { lookAtCompanion } from '../steps/companions/look.ts'
-import { tieredOn } from '../cluster/bucket-calls.ts'
 
 export const STEPS = [
   'user',
@@ -93,6 +89,8 @@ export interface ClusterLook {
   readonly weakened?: readonly string[]
   /** Why some quorum members, and all brokers, must not start. Undefined if all may start. */
   readonly withheld?: string
+  /** All brokers and companions stop before the changes that need a restart. Then `services` start at once. */
+  readonly stopsAll?: true
   /** Undefined if no host has a release. Then nothing has been provisioned yet. */
   readonly view: ClusterView | undefined
 }
@@ -110,14 +108,6 @@ export async function lookAtCluster(
     lookAtBucket(hosts, file, options.report),
     ...hosts.map((host) => lookAtHost(host, file, options)),
   ])
-  for (const host of hosts) {
-    const { id, lacks = [] } = host.release
-    const tieredOnDisks = lacks.includes('tiering') ? await tieredOn(hosts) : []
-    refuseLackedFeatures(id, lacks, { image: view?.image, tieredOnDisks })
-    const lacked = COMPANIONS.filter(({ name }) => lacks.includes(name) && host.companions?.[name])
-    const queues = lacks.includes(QUEUES_FEATURE) ? await queuesInUse([host], file) : []
-    refuseLostServices(id, [...(await servicesInUse([host], lacked)), ...(queues ?? [])])
-  }
   const due = looks.flatMap(({ changes }) => changes.map(({ pending }) => pending))
   const unnamedKeys = checkKmsKeys(file, view, due)
   const { services, withheld } = servicesOf(looks, view)
@@ -149,12 +139,7 @@ export async function lookAtCluster(
     copiedOn(hosts, view?.image),
     queuesOn(hosts, file, view?.image),
   ])
-  // A run that brings the release with share groups must not tell the operator to upgrade.
-  const getsQueues =
-    groups?.isServed === false &&
-    !hosts.some(({ release }) => release.lacks?.includes(QUEUES_FEATURE)) &&
-    due.some(({ kind }) => kind === 'release')
-  const users = lookAtUsers(hosts, file, view?.image, copied, getsQueues ? undefined : groups)
+  const users = lookAtUsers(hosts, file, view?.image, copied, groups)
   const rights = users.pending.map((pending): PlannedChange => ({ host: hosts[0]!, step: 'users', pending }))
   const companionRemarks = [...companions.flatMap(({ remarks }) => remarks), ...(bucket.remarks ?? [])]
   const ofBucket = (['probe', 'secrets'] as const).flatMap((step) =>
@@ -198,7 +183,7 @@ async function companionOn(
   const found = await Promise.all(
     hosts.map(async (host) => ({
       ...host,
-      releaseId: host.release.lacks?.includes(name) === true ? undefined : host.release.id,
+      releaseId: host.release.id,
       trust: host.authority.trust,
       found: await readOn(host, INSTALLERS[name].companion),
     })),

@@ -4,19 +4,19 @@ import { logFoldersOf } from '../commands/data-disks.ts'
 import { refuseLeaving, refuseMoving, tieredTopicsIn } from '../cluster/bucket-guards.ts'
 import { BUCKET_SETTINGS } from '../cluster-file/bucket.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { hasLogs, type PlannedHost, type ReleasedHost } from '../steps/services.ts'
+import { hasLogs, type ReleasedHost } from '../steps/services.ts'
 import { firstView } from './look.ts'
 
-/** `present` has the hosts' settings. Returns the bucket that the plans give up, if they may. Throws ProvisionError. */
+/** `present` has the hosts' settings. Throws ProvisionError. */
 export async function refuseLostBucket(
-  hosts: readonly (PlannedHost & Pick<Partial<ReleasedHost>, 'bucket'>)[],
+  hosts: readonly ReleasedHost[],
   present: readonly ReadonlyMap<string, string>[],
-): Promise<string | undefined> {
+): Promise<void> {
   const planned = hosts[0]!.plan.settings.get(BUCKET_SETTINGS.url)
   const lost = present
     .map((settings) => settings.get(BUCKET_SETTINGS.url))
     .find((url) => url && url !== planned)
-  if (lost === undefined || !(await Promise.all(hosts.map(hasLogs))).includes(true)) return undefined
+  if (lost === undefined || !(await Promise.all(hosts.map(hasLogs))).includes(true)) return
   const image = (await firstView(hosts))?.image
   if (image === undefined) {
     throw new ProvisionError(
@@ -36,5 +36,4 @@ export async function refuseLostBucket(
     )
     refuseMoving(planned, clusterId, await Promise.all(answers))
   }
-  return lost
 }

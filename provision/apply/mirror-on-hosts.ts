@@ -25,7 +25,6 @@ import { sourceSecretName } from '../secrets/mirror-source.ts'
 import { newestOf, parseSecrets } from '../secrets/service-secrets.ts'
 import { readOn, desiredOn } from '../steps/companions/host.ts'
 import { mirrorInstaller } from '../steps/companions/mirror.ts'
-import { releaseCan } from '../steps/files.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
 import { planHosts, provisionHosts } from './apply-hosts.ts'
 import { replaceFile } from './file-edit.ts'
@@ -44,19 +43,8 @@ export function withMirrorOnHosts<Result>(
 ): Promise<Result> {
   const onNodes = async (nodes: readonly Node[], away: Away): Promise<Result> => {
     const hosts = await Promise.all(
-      (await presentHosts(nodes)).map(async (node) => {
-        const [found, isAble] = await Promise.all([
-          readOn(node, MIRROR),
-          releaseCan(node.host, 'current', MIRROR.name),
-        ])
-        return { ...node, found, isAble }
-      }),
+      (await presentHosts(nodes)).map(async (node) => ({ ...node, found: await readOn(node, MIRROR) })),
     )
-    const asked = hosts.find(({ isAble }) => isAble)
-    if (asked === undefined)
-      throw new ProvisionError(
-        'the release on the hosts has no mirror. Nothing was changed. First: npm run provision -- upgrade',
-      )
     const desired = desiredOn(mirrorInstaller, hosts)
     const secrets = newestOf(hosts.map(({ found }) => parseSecrets(found.secrets?.text ?? '')))
     const source = desired && secrets.get(sourceSecretName(desired.from))?.text
@@ -69,7 +57,7 @@ export function withMirrorOnHosts<Result>(
       written: settingsOf(target).mirror,
       installed: desired && source ? { settings: desired, source } : undefined,
       call(call, deed) {
-        const run = () => callOn(asked, brokers, call, options.progress)
+        const run = () => callOn(hosts[0]!, brokers, call, options.progress)
         return deed === undefined ? run() : withAudit(hosts, deed, options.progress, run)
       },
       install: (mirror) =>

@@ -7,9 +7,8 @@ import { ACCEPTABLE_FINDINGS, type ClusterFile } from '../cluster-file/cluster-f
 import { clusterSettings, settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
 import { usedBy } from '../steps/kept-host.ts'
-import { canCopy, isLost, namedRelease, type ChosenRelease } from '../steps/named-release.ts'
-import { lacksProcesses } from '../steps/kept-processes.ts'
-import { planNode, processesOf, type ClusterSettings } from '../plan/plan.ts'
+import { isLost, namedRelease, type ChosenRelease } from '../steps/named-release.ts'
+import { planNode, type ClusterSettings } from '../plan/plan.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { releaseMeant, releaseToJoin } from './release-meant.ts'
@@ -33,7 +32,7 @@ import {
 import type { Shortcoming } from '../steps/preflight.ts'
 import { hasMemberData, type ReleasedHost } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
-import { unitTemplates } from '../plan/unit-templates.ts'
+import { unitTemplates } from '../release/unit-templates.ts'
 import { automaticOn, wantedProcesses, withOpenPorts, type WantedProcesses } from './wanted-processes.ts'
 import { wantedSecurity } from './wanted-security.ts'
 import { BROKERS_PORT } from '../commands/host-layout.ts'
@@ -94,7 +93,7 @@ export async function plannedHosts(
   const forListeners = security && (await certificatesForListeners(nodes, target, security))
   const companions = await wantedCompanions(target, security !== undefined)
   const masterKeys = await wantedMasterKeys(nodes, file, (line) => progress.line(line))
-  const { architectures, processes, isChosen, automatic } = await progress.step('preflight', (result) =>
+  const { architectures, processes, automatic } = await progress.step('preflight', (result) =>
     preflight(nodes, file, security, progress, result),
   )
   const chosen = await progress.step('release', (result) =>
@@ -105,9 +104,6 @@ export async function plannedHosts(
   const planned = new Map<Node, ReleasedHost>()
   for (const [{ release, plan }, those] of chosen) {
     const plans = await plan(those, settings)
-    // An earlier release writes no number. A new cluster then begins with one broker on each node.
-    if (!isChosen && plans.some((one) => processesOf(one.settings) < processes))
-      throw lacksProcesses(release.id)
     for (const [index, node] of those.entries())
       planned.set(node, {
         ...node,
@@ -241,7 +237,7 @@ async function choose(
         const built = await buildRelease(own)
         const size = `${(built.sizeBytes / 2 ** 20).toFixed(0)} MiB${built.cached ? ', as before' : ''}`
         said.push(`${built.id} for ${architecture}, ${size}`)
-        chosen.push([await planningHere(built), nodes])
+        chosen.push([planningHere(built), nodes])
       } else {
         said.push(`${id}, ${file.release === undefined ? 'which the nodes use' : 'as named in cluster.yaml'}`)
         if (made !== undefined)
@@ -278,12 +274,12 @@ async function keptReleases(
     nodes.map(async (node) => ((await hasMemberData(node)) ? usedBy(node) : undefined)),
   )
   const id = releaseToJoin(members.filter((used) => used !== undefined))
-  if (id !== undefined && (await canCopy(id, nodes, options)))
+  if (id !== undefined && !(await isLost(id, nodes, options)))
     return members.map((used) => used?.current ?? id)
   const why =
     id === undefined
       ? `no other node is an ${options.architecture} machine`
-      : `release ${id} is damaged or too old to copy`
+      : `release ${id} is damaged on all nodes`
   options.report(`!! ${why}, so this run uses the release of this checkout`)
   return nodes.map(() => undefined)
 }
@@ -293,8 +289,8 @@ export function cacheOf(root: string, file: Pick<ClusterFile, 'path'>): string {
   return path.join(isInstalled(root) ? path.dirname(file.path) : root, '.brokerkit')
 }
 
-async function planningHere(release: BuiltRelease): Promise<ChosenRelease> {
-  const templates = await unitTemplates()
+function planningHere(release: BuiltRelease): ChosenRelease {
+  const templates = unitTemplates()
   return {
     release,
     plan: async (nodes, settings) =>

@@ -7,7 +7,6 @@ import { isDeepStrictEqual } from 'node:util'
 
 import { Checkout } from '../applied/checkout.ts'
 import { putManaged } from '../applied/managed.ts'
-import { guard, liftGuard } from '../applied/old-kits.ts'
 import {
   newest,
   putRecord,
@@ -27,7 +26,6 @@ import {
   type Values,
 } from '../applied/values.ts'
 import { readClusterFile, type ClusterFile } from '../cluster-file/cluster-file.ts'
-import { securityModeOn } from '../cluster/security-mode.ts'
 import { operator } from '../hosts/audit.ts'
 import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
@@ -219,7 +217,7 @@ export class RecordedRun {
     return this.#hasBegun
   }
 
-  /** The node leaves the cluster, so it gets neither the record nor the guard. */
+  /** The node leaves the cluster, so it does not get the record. */
   leaveOut(id: number): void {
     this.#nodes = this.#nodes.filter(({ inventory }) => inventory.id !== id)
   }
@@ -247,14 +245,13 @@ export class RecordedRun {
     }
     const record = isNews ? withRun(this.record, run, this.#made) : this.record
     if (isNews) await checkout.remember([run], 'file', 'release')
-    const setGuard = isDone && (await this.#isBackWithOldKits(releases)) ? liftGuard : guard
     const setsUsers =
       this.#applies === ALL || ['add-user', 'add-queue', 'remove-user', 'upgrade'].includes(this.#verb)
     const managed = isDone && setsUsers ? ((await fileOnDisk(this.#file)) ?? this.#file) : undefined
     const written = await Promise.allSettled(
       this.#nodes.map(async (node) => {
         if (!isDeepStrictEqual(record, copies.get(node))) await putRecord(node, record)
-        await Promise.all([setGuard(node), managed && putManaged(node, managed)])
+        if (managed) await putManaged(node, managed)
       }),
     )
     for (const one of written) if (one.status === 'rejected') throw one.reason
@@ -278,12 +275,6 @@ export class RecordedRun {
     // In the first run, only an edit knows the value before.
     const others = applied.filter(({ key }) => !edits.some((edit) => edit.key === key))
     return [...others.map(({ key, after }) => ({ key, after })), ...edits]
-  }
-
-  /** After a rollback to the release of an earlier kit, that kit may work again. Only the first kit could open a secure cluster. */
-  async #isBackWithOldKits(releases: readonly string[]): Promise<boolean> {
-    if (this.#verb !== 'rollback' || releases.some((id) => this.record.kits[id] !== undefined)) return false
-    return (await securityModeOn(this.#nodes)) === 'none'
   }
 
   /** Throws ProvisionError for the changes that the operator has not chosen to undo. */

@@ -1,8 +1,5 @@
 /** Finds what a rollback would do. It changes nothing: the preview ends here. */
-import { ISSUERS_SETTING } from '../../broker/security/sasl/issuers.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
-import { COMPANIONS } from '../cluster-file/companions/list.ts'
-import { addedMetricsPort } from '../cluster-file/console.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'
 import { HOME } from '../commands/host-layout.ts'
@@ -14,28 +11,22 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { maskValue } from '../operator/secrets.ts'
 import type { Pending } from '../plan/difference.ts'
 import { differingKeys } from '../plan/settings-in-effect.ts'
-import { risksFrom, withOverrides, type Risk, type Settings, type Weakening } from '../plan/weakening.ts'
-import { FEATURES, lackedBy, QUEUES_FEATURE } from '../release/features.ts'
+import { risksFrom, withOverrides, type Risk, type Settings } from '../plan/weakening.ts'
+import { KIT_BEFORE, TOO_OLD_PAGE } from '../release/versions.ts'
 import type { Release } from '../release/release.ts'
 import { isHalfWay, rollbackTarget, type HostReleases } from '../release/rollback-target.ts'
 import { addressesOf } from '../steps/addresses.ts'
-import { noBackupText } from '../steps/bucket.ts'
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
 import { hasKept, keptHost, usedBy } from '../steps/kept-host.ts'
-import { filesOfRelease } from '../steps/files.ts'
-import { refuseStrandedReplicas } from '../steps/kept-processes.ts'
-import { lostServicesText, queuesInUse, servicesInUse, type Service } from '../steps/kept-services.ts'
 import { ignoredKeys, keysKnownTo } from '../steps/kept-settings.ts'
-import { refuseLackedFeatures } from '../steps/needed-features.ts'
+import { refuseOldRelease, releaseVersion } from '../steps/old-release.ts'
 import { lookAtRelease, switchTo } from '../steps/release.ts'
 import { lookAtServices, type PlannedHost } from '../steps/services.ts'
 import { lookAtServiceSettings } from '../steps/settings.ts'
 import { lookAtUnits } from '../steps/units.ts'
 import { unitStates } from '../steps/unit-states.ts'
 import { firstView, type ClusterLook, type PlannedChange, type StepName } from './look.ts'
-import { refuseLostBucket } from './lost-bucket.ts'
 import { riskLine, weakeningsOf } from './risks.ts'
-import { tieredOn } from '../cluster/bucket-calls.ts'
 
 export interface Circumstances {
   readonly progress: Progress
@@ -58,6 +49,7 @@ export interface RollbackNotice {
     readonly after: string | null
     readonly isIgnored: boolean
   }[]
+  /** Always empty, because a rollback that is less safe is refused. */
   readonly risks: readonly Risk[]
   readonly remarks: readonly string[]
 }
@@ -66,8 +58,6 @@ export interface RollbackLook {
   readonly hosts: readonly PlannedHost[]
   readonly look: ClusterLook
   readonly notice: RollbackNotice
-  /** The services in use that the release lacks. */
-  readonly lostServices: readonly Service[]
 }
 
 /** Throws ProvisionError if there is no release to go back to, or if the cluster would be less safe with it. */
@@ -85,15 +75,15 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
   }
   const release = rollbackTarget(used)
   const { holder, sending } = await findRelease(nodes, used, release, circumstances)
+  refuseOldRelease(
+    release,
+    await releaseVersion(holder.host, release),
+    `If no later release has ever run on the nodes, ${KIT_BEFORE} can go back: ${TOO_OLD_PAGE}`,
+  )
   const known = await keysKnownTo(holder.host, release)
   const unreached =
     present[used.findIndex(({ current, backTo }) => current === release && backTo === undefined)]
-  const around = {
-    holder,
-    known,
-    unreached,
-    addsMetrics: file !== undefined && addedMetricsPort(file) !== undefined,
-  }
+  const around = { holder, known, unreached }
   const inEffect = (settings: Settings, { inventory }: Node): Settings =>
     withOverrides(settings, view?.image?.brokerConfigs, inventory.id)
   const kept = await Promise.all(
@@ -103,46 +93,11 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
     }),
   )
   const hosts = await withUsableEtcd(kept, () => ({ id: release }), places, progress)
-  const remarks = [
-    ...((await refuseLostBucket(hosts, present)) ? [noBackupText(release)] : []),
-    ...(known
-      ? []
-      : [
-          `release ${release} does not say which settings it knows. Its brokers log each one that they ignore`,
-        ]),
-  ]
-  await refuseStrandedReplicas(holder, release, places, view?.image)
-  const lacks = await lackedBy(filesOfRelease(holder.host, release), FEATURES)
-  refuseLackedFeatures(release, lacks, {
-    image: view?.image,
-    tieredOnDisks: await tieredOn(nodes),
-    hasIssuers: present.some((settings) => settings.has(ISSUERS_SETTING)),
-  })
-  if (lacks.includes('proxy') && file?.proxy !== undefined)
-    remarks.push(`release ${release} does not use the proxy, so alerts and logins with oauth may fail`)
-  const queues = lacks.includes(QUEUES_FEATURE) ? await queuesInUse(nodes, file) : []
-  const lacked = COMPANIONS.filter(({ name }) => lacks.includes(name))
-  const lostServices = [...(await servicesInUse(nodes, lacked)), ...(queues ?? [])]
-  if (lostServices.length > 0) remarks.push(lostServicesText(release, lostServices))
-  if (queues === undefined)
-    remarks.push(
-      `release ${release} has no share groups, and the brokers do not say whether any exist. Their workers would get no jobs until the next upgrade`,
-    )
-  else if (queues.length > 0)
-    remarks.push(
-      'the queues keep their jobs and their settings until the next upgrade, but retention keeps deleting old jobs',
-    )
-  if (lacks.includes('mirror') && file?.mirror !== undefined && view?.image === undefined)
-    remarks.push(
-      `release ${release} has no mirror, and the quorum does not say which topics are mirrored. Their copy stops, and clients can write to them. Keep writers away until the next upgrade`,
-    )
-  if (lacks.includes('connector-confirm') && Object.values(file?.connectors ?? {}).some(mayRepair))
-    remarks.push(
-      `release ${release} hides the warnings of a Postgres source that wait for connector confirm, although its copies may be wrong. To see them first: npm run provision -- status`,
-    )
+  const remarks = known
+    ? []
+    : [`release ${release} does not say which settings it knows. Its brokers log each one that they ignore`]
   const look = await differences(hosts, used, release, view, sending)
-  const weakened = weakeningsOf(hosts, look)
-  refuseLessSafe(release, weakened)
+  refuseLessSafe(release, risksFrom(weakeningsOf(hosts, look)))
   const ended = hosts.flatMap((host, index) =>
     endedSettings(inEffect(present[index]!, host), inEffect(host.plan.settings, host), host.plan.ignored),
   )
@@ -152,17 +107,10 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
     remarks.push(
       `the brokerkit of release ${release} refuses the ignored settings in cluster.yaml, and its alerts may take them for a fault. Remove them, if possible before the rollback: npm run provision -- set ${unknown.map(({ key }) => `${key}=`).join(' ')}`,
     )
-  // A release without a bucket deletes nothing there.
-  const risks = risksFrom(weakened.filter(({ key }) => key === 'bucket.url'))
-  return { hosts, look, lostServices, notice: { release, settings, risks, remarks } }
+  return { hosts, look, notice: { release, settings, risks: [], remarks } }
 }
 
-/** A string is the path of a file with the connector's keys. */
-function mayRepair(connector: NonNullable<ClusterFile['connectors']>[string]): boolean {
-  return typeof connector === 'string' || connector['drift.handling.mode'] === 'repair'
-}
-
-export function noticeLines({ release, settings, risks, remarks }: RollbackNotice): string[] {
+export function noticeLines({ release, settings, remarks }: RollbackNotice): string[] {
   return [
     `the brokers keep all their settings${settings.length === 0 ? '' : ', except:'}`,
     ...settings.map(({ key, before, after, isIgnored }) =>
@@ -170,7 +118,7 @@ export function noticeLines({ release, settings, risks, remarks }: RollbackNotic
         `  ${key}: ${before ?? '(not set)'} → ${isIgnored ? `release ${release} ignores it` : (after ?? '(not set)')}`,
       ),
     ),
-    ...[...risks.map(riskLine), ...remarks].map((line) => `!! ${line}`),
+    ...remarks.map((line) => `!! ${line}`),
   ]
 }
 
@@ -187,9 +135,7 @@ function endedSettings(
   })
 }
 
-/** Only the backup may pause, because that takes no record from the cluster or from the bucket. */
-function refuseLessSafe(release: string, weakened: readonly Weakening[]): void {
-  const risks = risksFrom(weakened.filter(({ key }) => !key.startsWith('bucket.')))
+function refuseLessSafe(release: string, risks: readonly Risk[]): void {
   if (risks.length === 0) return
   throw new ProvisionError(
     [

@@ -12,7 +12,6 @@ import type { HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
 import type { ProvisionError } from '../operator/provision-error.ts'
 import type { Difference } from '../plan/difference.ts'
-import { refuseLostServices, turnOffCommand } from '../steps/kept-services.ts'
 import { releaseFrom } from '../steps/named-release.ts'
 import type { ServiceChange, ServiceStart } from '../steps/services.ts'
 import { carryOut, type Done } from './apply.ts'
@@ -44,26 +43,18 @@ export interface RollbackPreview extends RollbackNotice {
   readonly services: readonly ServiceChange[]
   /** What the restarts would make unavailable, in words. */
   readonly unavailable: readonly string[]
-  /** The command for this rollback. It names the services that would stop. */
+  /** The command for this rollback. */
   readonly command: string
 }
 
-interface TurnOff {
-  /** The services that may stop because the release lacks them. */
-  readonly turnOff?: readonly string[] | undefined
-}
-
 /** Goes on without unreachable hosts if the others show which upgrade to undo. */
-export function rollbackHosts(
-  target: HostsTarget,
-  options: ChangingOptions & TurnOff,
-): Promise<RollbackResult> {
+export function rollbackHosts(target: HostsTarget, options: ChangingOptions): Promise<RollbackResult> {
   const back = async (nodes: readonly Node[], away: Away): Promise<RollbackResult> => {
     const missing = away.size === 0 ? undefined : needsHosts(away, options)
     const done = await whileRecorded(nodes, target, options, 'rollback', async (_run, roll) => {
       const result = await rollBack(
         nodes,
-        { ...roll, turnOff: options.turnOff },
+        roll,
         target.inventory.nodes,
         missing,
         target.clusterFile,
@@ -84,21 +75,20 @@ export function rollbackHosts(
  */
 export async function rollBack(
   nodes: readonly Node[],
-  options: RollOptions & TurnOff,
+  options: RollOptions,
   places: readonly PlannedNode[] = nodes.map(({ inventory }) => inventory),
   missing?: ProvisionError,
   file?: ClusterFile,
   fetch = fetching(options, file),
 ): Promise<RollbackResult> {
   const { progress } = options
-  const { hosts, look, notice, lostServices } = await lookStep(nodes, {
+  const { hosts, look, notice } = await lookStep(nodes, {
     progress,
     places,
     missing,
     file,
     fetch,
   })
-  refuseLostServices(notice.release, lostServices, options.turnOff)
   for (const line of noticeLines(notice)) progress.line(`  ${line}`)
   const done: Done = { changes: [], deeds: [] }
   await whileNamed(file, [notice.release], done, 'rollback', () =>
@@ -127,11 +117,17 @@ export function previewRollback(target: HostsTarget, options: HostsOptions): Pro
   return withHosts(target, options, preview, () => true)
 }
 
-export function previewOf({ hosts, look, notice, lostServices }: RollbackLook): RollbackPreview {
+export function previewOf({ hosts, look, notice }: RollbackLook): RollbackPreview {
   const nodes = hosts.map(({ inventory: { id, name } }) => ({ id, name }))
   const unavailable = unavailableDuring(hosts, look)
-  const command = lostServices.length > 0 ? turnOffCommand(lostServices) : 'npm run provision -- rollback'
-  return { ...notice, nodes, differences: differencesOf(look), services: look.services, unavailable, command }
+  return {
+    ...notice,
+    nodes,
+    differences: differencesOf(look),
+    services: look.services,
+    unavailable,
+    command: 'npm run provision -- rollback',
+  }
 }
 
 export function previewText(preview: RollbackPreview, output: { readonly isTTY?: boolean }): string {
@@ -140,8 +136,7 @@ export function previewText(preview: RollbackPreview, output: { readonly isTTY?:
     `A rollback goes to release ${preview.release}:`,
     ...noticeLines(preview).map((line) => `  ${line}`),
     ...preview.unavailable.map((line) => `  !! refused without --accept-unavailable: ${line}`),
-    '  The web UI and the other services restart with that release too, or stop if it lacks them.',
-    '  If it is 0.4 or earlier, it has no scrub of the disks, and sends no alerts from the host checks.',
+    '  The web UI and the other services restart with that release too.',
     `Nothing was changed. To roll back: ${preview.command}`,
   ].join('\n')
 }

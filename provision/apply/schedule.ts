@@ -11,12 +11,18 @@ import { STEPS, type ClusterLook, type PlannedChange, type StepName } from './lo
 import { controllerLast } from './roll.ts'
 import { COMPANION_NAMES } from '../cluster-file/companions/list.ts'
 
-export type Stage = ChangeStage | StartStage | RestartStage
+export type Stage = ChangeStage | StopStage | StartStage | RestartStage
 
 /** Changes of one step, on all hosts at once. */
 export interface ChangeStage {
   readonly what: 'change'
   readonly step: StepName
+  readonly changes: readonly PlannedChange[]
+}
+
+/** Stops all brokers and companions, and then makes the changes that need a restart. */
+export interface StopStage {
+  readonly what: 'stop'
   readonly changes: readonly PlannedChange[]
 }
 
@@ -37,16 +43,17 @@ export interface RestartStage {
 
 /** If some quorum members must not start (`withheld`), the list ends with the start of the others. */
 export function scheduleOf(hosts: readonly PlannedHost[], look: ClusterLook): Stage[] {
-  const { changes, services, view, withheld } = look
+  const { changes, services, view, withheld, stopsAll } = look
   const turns = hostsInTurn(hosts, services)
-  // No service can start before its damaged release is repaired (`restarts`).
+  // A service that starts at once must get its release first (`any`). It would otherwise run the old one under the new digest.
   const startsAtOnce = ({ host, pending }: PlannedChange): boolean =>
     services.some(
       ({ node, unit, atOnce }) =>
-        atOnce && node === host.inventory.id && (unit === pending.withRestart || pending.restarts === true),
+        atOnce && node === host.inventory.id && [unit, 'any'].includes(pending.withRestart!),
     )
   const waits = (change: PlannedChange): boolean =>
-    change.pending.withRestart !== undefined && turns.includes(change.host) && !startsAtOnce(change)
+    change.pending.withRestart !== undefined &&
+    (stopsAll ?? (turns.includes(change.host) && !startsAtOnce(change)))
   const stageOf = (step: StepName): ChangeStage[] => {
     const due = changes.filter((change) => change.step === step && !waits(change))
     return due.length === 0 ? [] : [{ what: 'change', step, changes: due }]
@@ -59,7 +66,8 @@ export function scheduleOf(hosts: readonly PlannedHost[], look: ClusterLook): St
     const own = changes.filter((change) => change.host === host && waits(change))
     return { what: 'restart', host, units: due.map(({ unit }) => unit), changes: own }
   }
-  const first = [...stageOf('topics'), ...firstSteps(changes).flatMap(stageOf)]
+  const first: Stage[] = [...stageOf('topics'), ...firstSteps(changes).flatMap(stageOf)]
+  if (stopsAll) first.push({ what: 'stop', changes: changes.filter(waits) })
   if (withheld !== undefined) return [...first, start(QUORUM_UNIT)]
   return [
     ...first,

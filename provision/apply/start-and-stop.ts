@@ -12,6 +12,7 @@ import { nodesMeant, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import { lookForStopped } from './look.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
+import { refuseOldNodes, type OldNode } from '../steps/old-release.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { UnitOnNode } from './apply-hosts.ts'
@@ -21,7 +22,7 @@ import { electPreferred } from '../cluster/broker-admin.ts'
 import { nodesOf, stopWhereRunning, type PlannedHost } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import { unitState } from '../steps/unit-states.ts'
-import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
+import { rollOptions, withHosts, type Away, type ChangingOptions } from './with-hosts.ts'
 
 const ELECTION_ATTEMPTS = 5
 const ELECTION_PAUSE_MS = 1_000
@@ -36,8 +37,14 @@ export function startHosts(
   only?: number,
 ): Promise<readonly UnitOnNode[]> {
   const meant = new Set(nodesMeant(target, only).map(({ id }) => id))
-  const start = (nodes: readonly Node[]): Promise<readonly UnitOnNode[]> =>
+  const start = (
+    nodes: readonly Node[],
+    _away: Away,
+    old: readonly OldNode[],
+  ): Promise<readonly UnitOnNode[]> =>
     whileLocked(nodes, 'start', async (assertLocked) => {
+      // Old brokers may start, but not beside newer ones.
+      if (old.length < nodes.length) refuseOldNodes(old)
       const those = nodes.filter(({ inventory }) => meant.has(inventory.id))
       const hosts = await presentHosts(those, only)
       const roll = rollOptions(options, assertLocked)
@@ -48,7 +55,7 @@ export function startHosts(
         await switchCompanions(hosts, 'start', roll)
       }
     })
-  return withHosts(target, options, start, (id) => id !== only)
+  return withHosts(target, { ...options, takesOldNodes: true }, start, (id) => id !== only)
 }
 
 /** `nodes` are all nodes that can be reached. */
@@ -113,7 +120,12 @@ export function stopHosts(
       await switchCompanions(nodes, 'stop', roll)
       return stopThese(nodes, roll)
     })
-  return withHosts(target, options, stop, (id) => only !== undefined && id !== only)
+  return withHosts(
+    target,
+    { ...options, takesOldNodes: true },
+    stop,
+    (id) => only !== undefined && id !== only,
+  )
 }
 
 /** `nodes` are all nodes that can be reached, `all` are the nodes of the cluster. */

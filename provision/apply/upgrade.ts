@@ -4,6 +4,8 @@
  *
  * Edits of cluster.yaml that were not applied stop the upgrade, because its restarts would activate them. Settings that
  * the new release writes differently are part of the upgrade.
+ *
+ * Brokers that are too old to run beside the new ones all stop first (release/versions.ts).
  */
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import { carryOut, lookAtAll, type Done } from './apply.ts'
@@ -15,15 +17,16 @@ import type { ClusterLook, PlannedChange } from './look.ts'
 import { propertiesByRelease } from '../steps/named-release.ts'
 import { isInterruption } from '../operator/outcome.ts'
 import { refreshCompanions } from './companions.ts'
-import { CONFIG_FILES } from '../commands/host-layout.ts'
+import { BROKER_UNIT, CONFIG_FILES } from '../commands/host-layout.ts'
 import { settingsWithoutTrust, type HostsOptions } from './planned-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { propertiesOf } from '../plan/plan.ts'
 import { below, whileRecorded } from './recorded-run.ts'
 import { whileNamed } from './release-meant.ts'
 import type { RollOptions } from './roll.ts'
 import { differingKeys } from '../plan/settings-in-effect.ts'
-import type { ServiceStart, ReleasedHost } from '../steps/services.ts'
+import { KIT_BEFORE, TOO_OLD_PAGE, UPGRADE_WITH_STOP } from '../release/versions.ts'
+import { returnLeaderships } from './start-and-stop.ts'
+import type { ServiceChange, ServiceStart, ReleasedHost } from '../steps/services.ts'
 import { textsOn } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
 import { readUpgradeNotes, upgradeNotesLines, type UpgradeNotes } from './upgrade-notes.ts'
@@ -44,18 +47,23 @@ export function upgradeHosts(
   target: HostsTarget,
   options: ChangingOptions,
 ): Promise<UpgradeResult & UpgradeNotes> {
-  return withHosts(target, options, (nodes) =>
+  return withHosts(target, { ...options, takesOldNodes: true }, (nodes, _away, old) =>
     whileRecorded(nodes, target, options, 'upgrade', async (run, roll) => {
-      const notes = await readUpgradeNotes(nodes, options.root)
+      const notes = await readUpgradeNotes(nodes, old, options.root)
       for (const line of upgradeNotesLines(notes)) options.progress.line(line)
+      if (notes.stopsBrokers) refuseStop(options)
       const hosts = await run.plannedHosts(nodes, target)
-      const look = await lookAtAll(hosts, settingsOf(target), roll)
-      if (look.view !== undefined && look.changes.some(isOfRelease))
-        await backUpBefore(nodes, options.progress)
+      const found = await lookAtAll(hosts, settingsOf(target), roll)
+      const look = notes.stopsBrokers ? withStop(hosts, found) : found
+      // An old cluster may be stopped, and unable to start before it is upgraded.
+      const hasQuorum = look.stopsAll ? look.view?.image : look.view
+      if (hasQuorum && look.changes.some(isOfRelease)) await backUpBefore(nodes, options.progress)
       run.applies(below('broker', 'quorum', 'listeners', 'oauth', 'proxy', 'security'))
-      const edits = look.changes.some(isSetting) ? await editsOf(nodes, target) : []
+      // An edit cannot be applied to old nodes first, so it comes with the stop.
+      const edits = look.changes.some(isSetting) && !look.stopsAll ? await editsOf(nodes, target) : []
       const upgraded = await upgradeTo(hosts, look, roll, { file: settingsOf(target), edits })
       const ofCompanions = await refreshCompanions(nodes, target, roll, { installs: true })
+      if (look.stopsAll) await returnLeaderships(hosts, roll)
       return { ...notes, ...upgraded, changes: [...upgraded.changes, ...ofCompanions] }
     }),
   )
@@ -63,7 +71,38 @@ export function upgradeHosts(
 
 /** Changes nothing and takes no lock. */
 export function previewUpgrade(target: HostsTarget, options: HostsOptions): Promise<UpgradeNotes> {
-  return withHosts(target, options, (nodes) => readUpgradeNotes(nodes, options.root))
+  return withHosts(target, { ...options, takesOldNodes: true }, (nodes, _away, old) =>
+    readUpgradeNotes(nodes, old, options.root),
+  )
+}
+
+/** The notes have just said why the brokers must stop. */
+function refuseStop({ acceptUnavailable, without = [] }: ChangingOptions): void {
+  if (without.length > 0)
+    throw new ProvisionError(
+      `this upgrade needs all nodes, because node ${without.join(', ')} would come back with its old release. Nothing was changed. ` +
+        `To replace a lost node first, use ${KIT_BEFORE}: ${TOO_OLD_PAGE}`,
+    )
+  if (!acceptUnavailable)
+    throw new ProvisionError(
+      `this upgrade would stop all brokers. Nothing was changed. To accept that: ${UPGRADE_WITH_STOP}`,
+    )
+}
+
+/** Returns the look with a stop of all brokers in the place of their turns. Throws ProvisionError if they could not start again. */
+export function withStop(hosts: readonly ReleasedHost[], look: ClusterLook): ClusterLook {
+  if (look.withheld !== undefined) throw new ProvisionError(look.withheld)
+  const brokers = hosts.map(({ inventory }): ServiceChange => ({
+    node: inventory.id,
+    unit: BROKER_UNIT,
+    what: 'start',
+    because: 'the upgrade stops it',
+    atOnce: true,
+  }))
+  const members = look.services
+    .filter(({ unit }) => unit !== BROKER_UNIT)
+    .map((one) => ({ ...one, atOnce: true }))
+  return { ...look, stopsAll: true, services: [...members, ...brokers] }
 }
 
 /** Tells edits of cluster.yaml from settings that the new release writes differently. Without it, all differences are edits. */
@@ -78,10 +117,7 @@ async function editsOf(nodes: readonly Node[], target: HostsTarget): Promise<rea
   const settings = await settingsWithoutTrust(nodes, target)
   const found = await Promise.all(
     nodes.map(async (node) => {
-      // The first release cannot say what it writes. If cluster.yaml names it, nothing can apply an edit before the upgrade.
-      const planned =
-        (await propertiesByRelease(node, settings)) ??
-        (settingsOf(target).release === undefined ? propertiesOf(node.inventory, settings) : undefined)
+      const planned = await propertiesByRelease(node, settings)
       if (planned === undefined) return []
       const { serverProperties } = await textsOn(node)
       const keys = differingKeys(parseProperties(serverProperties), parseProperties(planned))
@@ -121,7 +157,7 @@ export async function upgradeTo(
   const releases = [...new Set(hosts.map(({ release }) => release.id))]
   const roll = (): Promise<unknown> => carryOut(hosts, { ...look, changes: due }, options, 'upgrade', done)
   await whileNamed(keeping?.file, releases, done, 'upgrade', roll).catch((error: unknown) => {
-    throw withTheWayBack(hosts, done, error)
+    throw look.stopsAll ? withTheWayOn(error) : withTheWayBack(hosts, done, error)
   })
   return {
     ...done,
@@ -175,6 +211,15 @@ function withTheWayBack(hosts: readonly ReleasedHost[], { changes }: Done, error
   return new ProvisionError(
     `${error.message}\n${nodesText([...nodes])} ${nodes.size === 1 ? 'uses' : 'use'} ${switched[0]!.after} now${rest}. ` +
       'To undo this: npm run provision -- rollback. To continue: fix the cause, then upgrade again.',
+    { cause: error },
+  )
+}
+
+/** After a stop there is no rollback, so the error says how to finish. */
+function withTheWayOn(error: unknown): unknown {
+  if (!(error instanceof Error) || isInterruption(error)) return error
+  return new ProvisionError(
+    `${error.message}\nThe brokers may be stopped. To continue, fix the cause, then: ${UPGRADE_WITH_STOP}`,
     { cause: error },
   )
 }

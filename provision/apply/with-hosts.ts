@@ -8,6 +8,7 @@ import { interruptibleClock } from '../operator/interruption.ts'
 import type { HostsOptions } from './planned-hosts.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { oldNodesOf, refuseOldNodes, type OldNode } from '../steps/old-release.ts'
 import type { RollOptions } from './roll.ts'
 import type { Node } from '../hosts/node.ts'
 
@@ -21,13 +22,13 @@ export type Away = ReadonlyMap<number, string>
 
 /**
  * Runs `work` with the connected hosts, and with the unreachable ones as `away`. Throws ProvisionError before that if a
- * needed host cannot be reached, or if the hosts do not match cluster.yaml. `mayBeAway` says which nodes the verb can
- * do without.
+ * needed host cannot be reached, if the hosts do not match cluster.yaml, or if their release is too old. `mayBeAway`
+ * says which nodes the verb can do without.
  */
 export async function withHosts<T>(
   target: HostsTarget,
-  options: HostsOptions,
-  work: (nodes: readonly Node[], away: Away) => Promise<T>,
+  options: HostsOptions & { readonly takesOldNodes?: true },
+  work: (nodes: readonly Node[], away: Away, old: readonly OldNode[]) => Promise<T>,
   mayBeAway: (node: number) => boolean = () => false,
 ): Promise<T> {
   const { progress, without = [], clusterName } = options
@@ -45,8 +46,9 @@ export async function withHosts<T>(
     return found
   })
   try {
-    await refuseOtherHosts(reached, target, clusterName)
-    const done = await work(reached, unreached)
+    const [old] = await Promise.all([oldNodesOf(reached), refuseOtherHosts(reached, target, clusterName)])
+    if (!options.takesOldNodes) refuseOldNodes(old)
+    const done = await work(reached, unreached, old)
     tellLeft(without, progress)
     return done
   } finally {

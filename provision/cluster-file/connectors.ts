@@ -9,7 +9,6 @@ import { parseNumbersBy } from '../../connect/convert/json-text.ts'
 import type { Properties } from '../../connect/plugin/settings.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Checked, ClusterFile } from './cluster-file.ts'
-import { CONNECT_PROGRAM } from '../commands/host-layout.ts'
 import { companion, type Report } from './companions/companion.ts'
 
 export type WrittenKeys = Readonly<Record<string, string | number | boolean>>
@@ -31,7 +30,6 @@ export const CONNECT = companion({
   name: 'connect',
   title: 'the worker',
   atStake: 'the connectors',
-  program: CONNECT_PROGRAM,
   settingsFile: 'worker.properties',
   keys: { connectors: {}, connect: {} },
   restart: 'at once',

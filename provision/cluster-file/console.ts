@@ -9,7 +9,6 @@ import { RESERVED_PORTS, metricsPortOf } from './listeners.ts'
 import { issuerOf, signOnOf } from './oauth.ts'
 import { PLAIN_NAME } from './security.ts'
 import type { ValuePath } from './yaml-source.ts'
-import { CONSOLE_PROGRAM } from '../commands/host-layout.ts'
 import { companion, type Report } from './companions/companion.ts'
 
 export interface UiSettings {
@@ -50,7 +49,6 @@ export const CONSOLE = companion({
   name: 'console',
   title: 'the console',
   atStake: 'the web UI and the alerts',
-  program: CONSOLE_PROGRAM,
   settingsFile: 'console.json',
   certificateFile: 'page.pem',
   keys: { ui: {}, alerts: {}, monitoring: { from: ['192.0.2.0/24'] } },

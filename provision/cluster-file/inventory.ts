@@ -29,7 +29,7 @@ export interface PlannedNode {
   readonly rack?: string
   /** A separate block device for the records. */
   readonly dataDevice?: string
-  /** Several such devices. `dataDevice` is then the first one, for releases that know only that (commands/data-disks.ts). */
+  /** Several such devices. `dataDevice` is then the first one (commands/data-disks.ts). */
   readonly dataDevices?: readonly string[]
   /** Whether the data device is encrypted. */
   readonly encrypt?: boolean
@@ -69,7 +69,7 @@ export interface InventoryNode {
   readonly rack?: string
   /** A separate block device for the records. */
   readonly dataDevice?: string
-  /** Several such devices. `dataDevice` is then the first one, for releases that know only that (commands/data-disks.ts). */
+  /** Several such devices. `dataDevice` is then the first one (commands/data-disks.ts). */
   readonly dataDevices?: readonly string[]
   /** Whether the data device is encrypted. */
   readonly encrypt?: boolean

@@ -2,11 +2,10 @@
  * Sends requests to the cluster's brokers with the release's tool on a host, because this machine may not reach the
  * brokers.
  */
-import { directoryOfBroker } from '../../broker/config/node-brokers.ts'
 import { nodeOfBroker, portOfBroker } from '../../common/broker-ids.ts'
 import type { ClientList } from '../../common/client-list.ts'
 import { tool } from '../commands/on-host.ts'
-import { HOME, LOG_FOLDER, USER } from '../commands/host-layout.ts'
+import { HOME, USER } from '../commands/host-layout.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import type { DiskUse } from '../on-host/broker-admin.ts'
 import type { SettingsToAlter } from '../on-host/admin-requests.ts'
@@ -16,8 +15,6 @@ import type { Node } from '../hosts/node.ts'
 
 /** The tool's exit code for a command that it does not know. */
 const WRONG_WORDS = 2
-
-export class OlderRelease extends ProvisionError {}
 
 /**
  * Removes a setting that was changed while brokers ran, so that their files count again. `broker` is "" for all
@@ -89,27 +86,8 @@ export async function logFolders(
   brokers: readonly number[],
 ): Promise<ReadonlyMap<number, readonly LogFolder[]>> {
   const addresses = brokers.map((broker) => addressOf(broker, nodes))
-  try {
-    const answer = await askAt<{ brokers: readonly LogFolder[][] }>(nodes[0]!, addresses, ['log-folders'])
-    return new Map(brokers.map((broker, index) => [broker, answer.brokers[index]!]))
-  } catch (error) {
-    if (!(error instanceof OlderRelease)) throw error
-    const answer = await askAt<{ brokers: readonly DiskUse[] }>(nodes[0]!, addresses, ['disk-use'])
-    return new Map(
-      brokers.map((broker, index) => {
-        const path = directoryOfBroker(LOG_FOLDER, nodeOf(broker, nodes).inventory.id, broker)
-        return [broker, [onlyFolder(path, answer.brokers[index]!)]]
-      }),
-    )
-  }
-}
-
-/** A release without the command `log-folders` reports the disks of a broker as one. */
-function onlyFolder(path: string, { freeBytes, totalBytes, partitions }: DiskUse): LogFolder {
-  const logs = Object.entries(partitions).flatMap(([topic, sizes]) =>
-    Object.entries(sizes).map(([index, bytes]) => [`${topic}-${index}`, bytes] as const),
-  )
-  return { path, isOnline: true, totalBytes, freeBytes: freeBytes ?? -1, logs, futures: [] }
+  const answer = await askAt<{ brokers: readonly LogFolder[][] }>(nodes[0]!, addresses, ['log-folders'])
+  return new Map(brokers.map((broker, index) => [broker, answer.brokers[index]!]))
 }
 
 /** Moves replicas to other log directories of their brokers. When this returns, copying has begun. */
@@ -143,7 +121,7 @@ export async function askAt<Found extends object>(
   const answer = parseAnswer(output.stdout)
   if (answer?.ok === true) return answer as Answer & Found
   if (output.exitCode === WRONG_WORDS) {
-    throw new OlderRelease(
+    throw new ProvisionError(
       `${host.name}: its release is older than this checkout and cannot do this (${words[0]}). Upgrade first: npm run provision -- upgrade`,
     )
   }

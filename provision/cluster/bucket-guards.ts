@@ -76,11 +76,8 @@ export function refuseLeaving(
 export function refuseMoving(url: string, clusterId: string | undefined, answers: readonly Prefix[]): void {
   for (const prefix of answers) refuseOtherOwner(prefix, url, clusterId)
   const lacks = new Set(
-    answers.flatMap(
-      ({
-        owner,
-        lackedTiers = ["the hosts' release cannot compare it. First: npm run provision -- upgrade"],
-      }) => (owner === undefined ? 'it has no backup of this cluster' : lackedTiers),
+    answers.flatMap(({ owner, lackedTiers = [] }) =>
+      owner === undefined ? 'it has no backup of this cluster' : lackedTiers,
     ),
   )
   if (lacks.size === 0) return

@@ -59,8 +59,7 @@ export async function awaitConsole(
     const url = urlIn(address.join('\n'), Number(pid))
     if (settings.exitCode !== 0 || typeof key !== 'string') {
       throw new ProvisionError(
-        `${host.name} has no console. Unless cluster.yaml turns it off (ui.enabled), this installs it: npm run provision -- ` +
-          'apply. If cluster.yaml names an earlier release: npm run provision -- upgrade',
+        `${host.name} has no console. Unless cluster.yaml turns it off (ui.enabled), this installs it: npm run provision -- apply`,
       )
     }
     if (url !== undefined) return { url, token: signer(key, () => clock.now() + aheadMs) }

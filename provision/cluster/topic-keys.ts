@@ -1,7 +1,7 @@
 /**
  * Finds the master keys that brokers need for their replicas and cannot use. There are two sources. Brokers name such keys
  * in their registrations, up to a minute late. The files of keys are also compared with the data keys in the quorum: that is
- * never late, and works with brokers of earlier releases.
+ * never late.
  */
 import { nodeOfBroker } from '../../common/broker-ids.ts'
 import { isKeyFile } from '../../broker/config/keys/broker-encryption.ts'

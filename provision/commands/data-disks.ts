@@ -1,6 +1,6 @@
 /**
  * The data disks of a node, and where each lies on its host. The place in `dataDevices` decides, so a disk keeps its folder when
- * others come or go. Every kit looks for this file in a release (provision/steps/kept-disks.ts), so it must keep its path.
+ * others come or go.
  *
  *   place   folder              encrypted volume
  *   1       /home/kafka/logs    brokerkit_logs

@@ -62,7 +62,6 @@ export const BUCKET_FILES = {
   authority: `${CONFIG_FOLDER}/bucket-ca.pem`,
   recipientsFile: `${CONFIG_FOLDER}/bucket-recipients.txt`,
 } as const
-/** A release with this file knows the bucket. */
 export const BUCKET_PROGRAM = 'provision/on-host/ask-bucket.ts'
 
 /** What commands must know of a companion. A host without `settings` does not have our service. */
@@ -128,10 +127,8 @@ export const CONNECT_FILES = {
   trust: `${CONNECT.folder}/ca.pem`,
 } as const
 export const CONNECT_PLUGINS = `${CONNECT.folder}/plugins`
-export const CONNECT_PROGRAM = 'provision/on-host/ask-worker.ts'
 /** Tells the console the users and topics of cluster.yaml. */
 export const MANAGED_FILE = '/var/lib/brokerkit/managed.json'
-export const CONSOLE_PROGRAM = 'console/main.ts'
 export const CHECK_PROGRAM = 'provision/watch/host-check-main.ts'
 /** Tells the consoles which nodes a run restarts or stops. */
 export const PLANNED_FILE = '/run/brokerkit-planned.json'
@@ -152,7 +149,7 @@ export function memberName(node: number): string {
   return `node-${node}`
 }
 
-/** Names the server.properties of the broker beside a tool. It is not an option, because older releases would refuse one. */
+/** Names the server.properties of the broker beside a tool. */
 export const PROPERTIES_VARIABLE = 'BROKERKIT_SERVER_PROPERTIES'
 
 /** The BROKERKIT_METRICS_FOLDER of broker.service. */

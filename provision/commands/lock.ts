@@ -2,9 +2,6 @@
  * Lets only one provisioning run at a time change a host. A process on the host holds the lock and ends with our SSH
  * connection, so a run that dies releases it. The process also expects heartbeats. Without them it ends by itself,
  * because a connection can be lost silently (this machine is off, or the network is cut).
- *
- * The first releases lock another file, brokerkit.lock, and need it for themselves alone. A run shares that lock, as
- * systemd/kit-guard.service does. So it excludes their runs, and they exclude it.
  */
 import { asRoot, script, type Command } from './shell.ts'
 
@@ -26,8 +23,7 @@ export function holdLock(
 ): Command {
   return asRoot(
     script(
-      `exec 8>> "$3/brokerkit.lock" 9>> "$3/brokerkit-run.lock"
-if ! flock --nonblock --shared 8; then cat "$3/brokerkit.owner" 2>/dev/null || true; exit ${LOCK_TAKEN}; fi
+      `exec 9>> "$3/brokerkit-run.lock"
 if ! flock --nonblock 9; then cat "$3/brokerkit-run.owner" 2>/dev/null || true; exit ${LOCK_TAKEN}; fi
 echo "$1" > "$3/brokerkit-run.owner"
 echo ${LOCKED}

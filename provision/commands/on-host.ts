@@ -37,12 +37,6 @@ export function programOf(release: string, user: string, file: string): Command 
   return asUser(user, command('env', ...compiledIn(release), `${release}/bin/node`, `${release}/${file}`))
 }
 
-/** Runs `provision/on-host/plan-program.ts` of any release on the host. Exits with 3 if the release has none. */
-export function planProgram(home: string, user: string, id: string): Command {
-  const text = `program="$1/provision/on-host/plan-program.ts"; [ -e "$program" ] || exit 3; exec "$1/bin/node" "$program"`
-  return asUser(user, script(text, `${home}/releases/${id}`))
-}
-
 /** Node's arguments to print the broker's table of settings as JSON, in the folder of any release. */
 export const PRINT_KEYS = [
   '--input-type=module',
@@ -59,7 +53,7 @@ export function keysOfRelease(home: string, user: string, id: string): Command {
   )
 }
 
-/** Runs a program by its path in tools/, which all releases have. It chooses the listener by the settings of the host's broker. */
+/** Runs a program by its path in tools/. It chooses the listener by the settings of the host's broker. */
 export function tool(
   home: string,
   user: string,

@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 
 import { formatBytes } from '../../common/units.ts'
 import type { Progress } from '../operator/progress.ts'
+import { refuseOldBrokers } from './versions-local.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { securityModeOf } from '../plan/security.ts'
 import { bringUp, restartBroker } from './bring-up.ts'
@@ -72,6 +73,7 @@ export interface ProvisionLocalResult extends UsersResult {
 export async function provisionLocal(options: ProvisionLocalOptions): Promise<ProvisionLocalResult> {
   return withFolderLock(options.folder, async () => {
     const { existing, cluster } = await wanted(options)
+    if (existing !== undefined) await refuseOldBrokers(existing)
     const { stopped, elsewhere, switches, reason } = await options.progress.step('preflight', (result) =>
       look(cluster, result),
     )

@@ -27,8 +27,8 @@ import { securityHere } from './security-local.ts'
 import { localServices, type LocalService } from './companions-local.ts'
 import { withoutCanary } from '../../common/canary.ts'
 import { ownVersion } from '../../common/runtime/version.ts'
-import { versionIn } from '../../diagnosis/samples.ts'
-import { readAllMetrics, readMetrics, readSymptoms } from '../../common/http/read-metrics.ts'
+import { versionsOf } from './versions-local.ts'
+import { readMetrics, readSymptoms } from '../../common/http/read-metrics.ts'
 import type { SymptomFacts } from '../watch/symptoms.ts'
 import type { MirrorStatus } from '../../common/mirror.ts'
 import { MIRROR, type DesiredMirror } from '../cluster-file/companions/mirror.ts'
@@ -74,7 +74,7 @@ export interface LocalStatus {
   readonly security: SecurityMode
   readonly missingKeys: readonly KeyLack[]
   readonly clusterId: string | null
-  /** The versions of brokerkit that the running nodes report. Brokers before 0.5 report none. */
+  /** The versions of brokerkit that the running nodes report. */
   readonly versions: readonly string[]
   readonly bootstrap: readonly string[]
   /** The bootstrap servers for containers and other machines. Empty if no broker listens for them. */
@@ -231,11 +231,6 @@ async function symptomFacts(cluster: LocalCluster, image: MetadataImage | undefi
   }
 }
 
-async function versionsOf(cluster: LocalCluster): Promise<string[]> {
-  const urls = await Promise.all(cluster.brokers.map((node) => metricsUrls(cluster, node)))
-  return [...new Set((await readAllMetrics(urls.flat())).flatMap((text) => versionIn(text) ?? []))]
-}
-
 async function mirrorStatusOf(
   cluster: LocalCluster,
   services: readonly LocalService[],
@@ -309,7 +304,7 @@ function versionLine({ versions }: LocalStatus): string {
   const [running, own] = [versions.join(' and '), ownVersion()]
   if (running === own) return `the brokers run version ${own}`
   return (
-    `the brokers ${running === '' ? 'report no version (those before 0.5 never do)' : `run version ${running}`}. ` +
+    `the brokers ${running === '' ? 'report no version' : `run version ${running}`}. ` +
     `To run version ${own}, read CHANGELOG.md, then: npm run provision -- stop && npm run provision -- apply`
   )
 }

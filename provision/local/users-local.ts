@@ -69,7 +69,7 @@ export async function planUsers(cluster: LocalCluster): Promise<UsersResult> {
   )
   const first = isSecure ? firstUserOf(file, image) : undefined
   if (first !== undefined) return { changes: [...changes, `set the password of ${first}`], remarks: [] }
-  return { changes, remarks: [...remarksOn(file, image, isSecure, copied), ...queueRemarks(file, groups)] }
+  return { changes, remarks: [...remarksOn(file, image, isSecure, copied), ...queueRemarks(groups)] }
 }
 
 /** Makes a running cluster match its users.yaml. */
@@ -90,7 +90,7 @@ export async function applyUsers(cluster: LocalCluster, progress: Progress): Pro
     changes: [...due.map(({ done }) => done), ...(firstUser?.changes ?? [])],
     remarks: [
       ...remarksOn(await wantedHere(cluster), await users.image(), isSecure, copied),
-      ...queueRemarks(file, groups),
+      ...queueRemarks(groups),
     ],
     ...(firstUser && { firstUser }),
   }

@@ -27,7 +27,7 @@ export interface Prefix {
   readonly secrets?: { readonly text: string; readonly tag: string } | undefined
   /** What the probe has found, although the store can be used. */
   readonly weakness?: string
-  /** The answer to `logDirs`. The first release with a bucket gives none. */
+  /** The answer to `logDirs`. */
   readonly lackedTiers?: readonly string[]
 }
 

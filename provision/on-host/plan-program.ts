@@ -9,7 +9,7 @@ import process from 'node:process'
 import { json } from 'node:stream/consumers'
 
 import { planNode, type ClusterSettings, type NodePlan } from '../plan/plan.ts'
-import { unitTemplates } from '../plan/unit-templates.ts'
+import { unitTemplates } from '../release/unit-templates.ts'
 
 /** One entry for each node, in the order of the nodes. */
 export type Answer = readonly Pick<NodePlan, 'serverProperties' | 'quorumConfig' | 'units'>[]
@@ -19,7 +19,7 @@ const textOf = (name: string): Promise<string> =>
   readFile(path.join(import.meta.dirname, '../..', name), 'utf8')
 const { id } = JSON.parse(await textOf('RELEASE')) as { id: string }
 const etcdSha256 = /^(\S+) {2}bin\/etcd$/m.exec(await textOf('SHA256SUMS'))![1]!
-const templates = await unitTemplates()
+const templates = unitTemplates()
 const answer: Answer = settings.nodes.map((node) => {
   const { serverProperties, quorumConfig, units } = planNode(node, settings, { id, etcdSha256 }, templates)
   return { serverProperties, quorumConfig, units }

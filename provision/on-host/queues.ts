@@ -1,7 +1,6 @@
 /** Reads the share groups of a cluster, and sets up queues. Every change is safe to repeat. */
 import { alterConfigs } from '../../client/admin/configs.ts'
 import { forEachKey } from '../../client/admin/coordinators.ts'
-import { describeFeatures } from '../../client/admin/features.ts'
 import { listGroups } from '../../client/admin/groups.ts'
 import { partitionName } from '../../client/admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../client/admin/offsets.ts'
@@ -11,9 +10,8 @@ import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Route } from './broker-route.ts'
 
 export interface ShareGroups {
-  /** All brokers serve share groups. Otherwise the lists are empty. */
-  readonly isServed: boolean
-  readonly ids: readonly string[]
+  /** The kit of 0.6 reads it. */
+  readonly isServed: true
   /** The queues whose name another type of group has. */
   readonly taken: readonly string[]
   /** The queues that have no workers, and lack the start offset of a partition. */
@@ -31,7 +29,6 @@ export interface QueueRequest {
 
 export function readShareGroups(route: Route, queues: readonly string[]): Promise<ShareGroups> {
   return withCluster(route, async (cluster) => {
-    if (!(await isServed(cluster))) return { isServed: false, ids: [], taken: [], unstarted: [] }
     const groups = new Map((await listGroups(cluster)).map((group) => [group.groupId, group]))
     const taken = queues.filter((queue) => (groups.get(queue)?.type ?? 'Share') !== 'Share')
     const unstarted = await forEachKey(queues, async (queue) => {
@@ -42,22 +39,16 @@ export function readShareGroups(route: Route, queues: readonly string[]): Promis
         ? [queue]
         : []
     })
-    const ids = [...groups.values()].flatMap(({ groupId, type }) => (type === 'Share' ? groupId : []))
-    return { isServed: true, ids, taken, unstarted: unstarted.flat() }
+    return { isServed: true, taken, unstarted: unstarted.flat() }
   })
 }
 
 /** Throws unless the cluster can have this queue. */
 export function demandQueue(route: Route, queue: string): Promise<void> {
   return withCluster(route, async (cluster) => {
-    if (!(await isServed(cluster))) throw new Error(notServedText(queue))
     if ((await listGroups(cluster)).some(({ groupId, type }) => groupId === queue && type !== 'Share'))
       throw new Error(takenText(queue))
   })
-}
-
-export function notServedText(queue: string): string {
-  return `the queue ${queue} needs share groups, and not all brokers serve them. Run upgrade first: npm run provision -- upgrade`
 }
 
 export function takenText(queue: string): string {
@@ -108,11 +99,6 @@ export function setUpQueue(route: Route, { queue, settings, start }: QueueReques
   }).catch((error: unknown) => {
     throw error instanceof KafkaError ? new Error(`cannot set up the queue ${queue}: ${error.text}`) : error
   })
-}
-
-async function isServed(cluster: Cluster): Promise<boolean> {
-  const { features } = await describeFeatures(cluster)
-  return features.some(({ name, level }) => name === 'share.version' && level > 0)
 }
 
 /** Empty if the topic does not exist. */

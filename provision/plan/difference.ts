@@ -48,7 +48,7 @@ export interface Found {
 /** A difference with the function that removes it. */
 export interface Pending extends Found {
   /**
-   * The service that must restart for the change to take effect, or `any` for both. If the node serves, the change
+   * The service that must restart for the change to take effect, or `any` for both. If that service serves, the change
    * waits for the node's turn to restart.
    */
   readonly withRestart?: Unit | 'any'

@@ -58,7 +58,7 @@ export interface ClusterSettings {
   readonly security?: SecuritySettings | undefined
   /** If set, each node serves its brokers' metrics from this port of its address. */
   readonly metricsPort?: number | undefined
-  /** The bucket.* settings. They have their own field, so that a release without a bucket leaves them out. */
+  /** The bucket.* settings. */
   readonly bucket?: Readonly<Record<string, string>> | undefined
 }
 

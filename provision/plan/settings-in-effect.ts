@@ -11,8 +11,6 @@ import { TOPIC_KEYS, type TopicKeyRow } from '../../broker/config/topic-keys.ts'
 
 type Settings = ReadonlyMap<string, string>
 
-const GATEWAY = 'enable-grpc-gateway'
-
 /** The keys that only one side has, or whose values differ, sorted. A running broker may keep its former listener names. */
 export function differingKeys(a: Settings, b: Settings): string[] {
   const keys = new Set([...a.keys(), ...b.keys()])
@@ -31,20 +29,14 @@ export function keysThatWantARestart(started: Settings, planned: Settings): stri
 
 /**
  * Like keysThatWantARestart(), but for a quorum member and the texts of quorum.json. A member reads all settings when
- * it starts. It ignores the keys `initial-…`, which describe the first members, once it has data. Earlier releases left the
- * gateway to etcd's default, which is on in each cluster that has ever worked.
+ * it starts. It ignores the keys `initial-…`, which describe the first members, once it has data.
  */
 export function quorumKeysThatWantARestart(started: string, planned: string): string[] {
   const [a, b] = [started, planned].map((text) => {
-    const settings = Object.entries({ [GATEWAY]: true, ...parseQuorumSettings(text) })
+    const settings = Object.entries(parseQuorumSettings(text) ?? {})
     return new Map(settings.map(([key, value]) => [key, JSON.stringify(value)]))
   })
   return differingKeys(a!, b!).filter((key) => !key.startsWith('initial-'))
-}
-
-/** Whether a quorum member was started without the planned line for the gateway. */
-export function lacksGateway(started: string | undefined, planned: string): boolean {
-  return started !== undefined && !started.includes(GATEWAY) && planned.includes(GATEWAY)
 }
 
 /**

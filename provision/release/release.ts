@@ -3,7 +3,7 @@
  *
  *   RELEASE          its id and architecture (JSON)
  *   SHA256SUMS       of every other file, for `sha256sum --check`; RELEASE is not in it
- *   features.json    what it can do (features.ts)
+ *   features.json    what it can do, for the kit of 0.6
  *   LICENSE, THIRD-PARTY-NOTICES.txt          our licence, and those of Node, etcd and the packages (notices.ts)
  *   bin/             node, etcd, and the scripts of Kafka's tools with and without .sh; packaging/ has what they start
  *   broker/ cli/ client/ common/ provision/   our sources, and package.json, which has the version and makes them ES modules
@@ -22,7 +22,6 @@ import { createHash } from 'node:crypto'
 import { mkdir, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { writeArchive, type ArchiveEntry } from './archive.ts'
-import { FEATURES_FILE, featuresText } from './features.ts'
 import { FileDigests, type Digest } from './file-digests.ts'
 import { NOTICES_FILE, thirdPartyNotices } from './notices.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -33,6 +32,7 @@ import { checkMachine, etcdBinary, etcdVersionOf, exists, fetchPackage } from '.
 import type { Downloads, EtcdSource } from './sources.ts'
 import { COMPANION_NAMES } from '../cluster-file/companions/list.ts'
 import { CHECK_PROGRAM } from '../commands/host-layout.ts'
+import { unitTemplate } from './unit-templates.ts'
 import { releaseDateIn } from './changelog.ts'
 
 export interface Release {
@@ -45,8 +45,6 @@ export interface Release {
   readonly unpackedBytes: number
   /** Undefined if only the hosts know it. */
   readonly etcdVersion?: string | undefined
-  /** The features of this kit's release that an earlier release does not have. */
-  readonly lacks?: readonly string[]
 }
 
 export interface BuiltRelease extends Release {
@@ -74,7 +72,21 @@ export interface ReleaseOptions {
 const WHOLE_FOLDERS = ['broker', 'cli', ...COMPANION_NAMES]
 /** Browsers get these files, which are built from the sources in that folder. */
 const PAGE = { sources: 'console/page/', built: ['lib/console/page.js', 'lib/console/page.css'] }
-/** Kits of all releases start these programs of provision/on-host/ as tools/NAME. */
+/** Without this list, the kit of 0.6 would take a release for one that lacks these features. */
+const FEATURES = [
+  'bucket',
+  'connector-confirm',
+  'disks',
+  'processes',
+  'proxy',
+  'queues',
+  'security',
+  'sign-on',
+  'tiering',
+  'topic-keys',
+  ...COMPANION_NAMES,
+]
+/** Kits start these programs of provision/on-host/ as tools/NAME. */
 const IN_TOOLS = ['probe.ts', 'broker-admin.ts']
 const ENTRY_POINTS = [
   ...IN_TOOLS.map((name) => `provision/on-host/${name}`),
@@ -96,7 +108,7 @@ const ENTRY_POINTS = [
   'provision/on-host/oauth-keys.ts',
   CHECK_PROGRAM,
 ]
-const UNITS = ['systemd/broker.service', 'systemd/quorum.service']
+const UNITS = ['broker.service', 'quorum.service']
 const LAUNCHERS = ['packaging/launch.sh', 'packaging/brokerkit.cjs']
 const ARCHITECTURES: readonly Architecture[] = ['x64', 'arm64']
 const RELEASE_LOCK = 'packaging/release-lock.json'
@@ -205,7 +217,7 @@ async function contentsOf(options: ReleaseOptions): Promise<ArchiveEntry[]> {
   const manifest = { name: 'brokerkit', version, releasedOn, private: true, type: 'module' }
   const entries: ArchiveEntry[] = [
     text('package.json', `${JSON.stringify(manifest, undefined, 2)}\n`),
-    text(FEATURES_FILE, featuresText()),
+    text('features.json', `${JSON.stringify({ features: FEATURES }, undefined, 2)}\n`),
     { path: 'bin/node', mode: 0o755, content: { file: path.join(node, 'bin/node') } },
     {
       path: 'bin/etcd',
@@ -214,7 +226,8 @@ async function contentsOf(options: ReleaseOptions): Promise<ArchiveEntry[]> {
     },
     ...(await toolScripts(root)),
     ...IN_TOOLS.map((name) => text(`tools/${name}`, `import "../provision/on-host/${name}"\n`)),
-    ...['LICENSE', ...UNITS, ...LAUNCHERS, ...PAGE.built, ...sources].map((file): ArchiveEntry => ({
+    ...UNITS.map((unit) => text(`systemd/${unit}`, unitTemplate(unit, root))),
+    ...['LICENSE', ...LAUNCHERS, ...PAGE.built, ...sources].map((file): ArchiveEntry => ({
       path: file,
       mode: 0o644,
       content: { file: path.join(root, file) },
@@ -274,7 +287,7 @@ async function packagesOf(root: string, sources: readonly string[]): Promise<str
 }
 
 /** The sources of the broker, of the tools and of the other entry points, with everything that they import. */
-export async function sourcesOf(root: string): Promise<string[]> {
+async function sourcesOf(root: string): Promise<string[]> {
   const found = new Set<string>()
   const queue = [...ENTRY_POINTS]
   for (const folder of WHOLE_FOLDERS) {

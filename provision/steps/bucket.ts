@@ -147,10 +147,9 @@ export async function lookAtBucket(
   report: (line: string) => void,
 ): Promise<BucketLook> {
   const first = hosts[0]!
-  const { bucket, plan, release } = first
+  const { bucket, plan } = first
   if (bucket === undefined || bucket.isRestoring) return {}
-  const url = plan.settings.get(URL_KEY)
-  if (url === undefined) return { remarks: [noBackupText(release.id)] }
+  const url = plan.settings.get(URL_KEY)!
   const [clusterId, ...tested] = await Promise.all([clusterIdOn(hosts), ...hosts.map(hasWayToBucket)])
   const isNew = clusterId === undefined || !tested.includes(true)
   const folder = clusterFolder(file)
@@ -171,10 +170,6 @@ export async function lookAtBucket(
     probe: [...(isNew ? [probe] : []), ...secretsFile],
     ...(await lookAtSecrets(hosts, folder, url, { isNew: isNew || secretsFile.length > 0, report })),
   }
-}
-
-export function noBackupText(release: string): string {
-  return `release ${release} does not support a bucket, so THERE IS NO BACKUP of new records until: npm run provision -- upgrade`
 }
 
 /** The host needs only its user and the release. Another release may be in use. */

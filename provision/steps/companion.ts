@@ -28,8 +28,7 @@ export interface FoundCompanion extends Readonly<Record<FileName | 'unit', ReadF
 }
 
 export interface CompanionHost<Found = FoundCompanion> extends PlannedHost {
-  /** The id of the release. Undefined if the release lacks the service. */
-  readonly releaseId: string | undefined
+  readonly releaseId: string
   /** The cluster's authorities, as PEM. */
   readonly trust: string
   readonly found: Found

@@ -15,13 +15,7 @@ import {
   desiredConsole,
   type DesiredConsole,
 } from '../plan/console.ts'
-import {
-  secretName,
-  secretsInFolder,
-  secretsText,
-  textsOf,
-  type KeptSecrets,
-} from '../secrets/service-secrets.ts'
+import { secretName, secretsInFolder, secretsText, type KeptSecrets } from '../secrets/service-secrets.ts'
 import { CONSOLE_GRANTS } from '../users/service-users.ts'
 import { readOwnCertificate } from './client-certificates.ts'
 import { jsonIn, jsonText, desiredTrust } from './companion.ts'
@@ -40,10 +34,7 @@ export const consoleInstaller: Installer<WantedConsoles> = {
   files(desired, place) {
     const nodes = jsonIn<ConsoleSettings>(place.found.settings)?.nodes
     const settings = consoleSettingsOf(desired, { ...place, known: Array.isArray(nodes) ? nodes : [] })
-    // A console from before single sign-on would warn of that part.
-    const ofSignOn =
-      Object.keys(textsOf(place.secrets, 'clientSecrets')).length > 0 ? (['clientSecrets'] as const) : []
-    const secrets = secretsText(place.secrets, ['passwordHashes', 'channels', ...ofSignOn], place.login)
+    const secrets = secretsText(place.secrets, ['passwordHashes', 'channels', 'clientSecrets'], place.login)
     return [
       { name: CREDENTIALS.secrets, text: secrets, isSecret: true },
       { name: CONSOLE.settingsFile, text: jsonText(settings), shownAs: 'the settings of the console' },
@@ -55,28 +46,13 @@ export const consoleInstaller: Installer<WantedConsoles> = {
       tls && { names: names.map((name) => name.replaceAll(/[[\]]/g, '')), isOwn: desired.ui.tls === true }
     )
   },
-  digested: (releaseId, template, [secrets, settings]) =>
-    [
-      releaseId,
-      template.replace('{{memoryMiB}}', String(CONSOLE.memoryMiB({}))),
-      settings!.text,
-      secrets!.text,
-    ].join('\0'),
   awaitReady: ({ host }) => awaitConsole(host),
-  besides({ wanted, kept, hosts, able, secrets, isSecure, image }) {
+  besides({ wanted, kept, hosts, secrets, isSecure, image }) {
     const { desired } = wanted!
     const isOff = desired.ui.enabled === false
-    const losesAlerts = able.length < hosts.length && Object.keys(desired.alerts.channels ?? {}).length > 0
     return {
-      remarks: [
-        ...(able.length > 0 && !isOff ? missingSecrets(desired, secrets, isSecure, image) : []),
-        ...(losesAlerts
-          ? [
-              'no alert is sent, because the release on the hosts has no console: npm run provision -- upgrade',
-            ]
-          : []),
-      ],
-      weakened: able.length > 0 || isOff ? weakenedBy(kept, desired) : [],
+      remarks: hosts.length > 0 && !isOff ? missingSecrets(desired, secrets, isSecure, image) : [],
+      weakened: hosts.length > 0 || isOff ? weakenedBy(kept, desired) : [],
     }
   },
 }

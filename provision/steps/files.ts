@@ -3,14 +3,12 @@ import { createHash } from 'node:crypto'
 
 import * as files from '../commands/files.ts'
 import type { Access } from '../commands/files.ts'
-import { HOME } from '../commands/host-layout.ts'
 import type { Command } from '../commands/shell.ts'
 import type { Pending } from '../plan/difference.ts'
 import { HostError } from '../ssh/host-errors.ts'
 import type { Host } from '../ssh/host.ts'
 import { maskedDiff, maskText } from '../operator/secrets.ts'
 import type { Look } from '../hosts/node.ts'
-import { lackedBy, versionOf, type ReleaseFiles } from '../release/features.ts'
 
 export interface WantedFile extends Access {
   readonly path: string
@@ -137,24 +135,6 @@ export function accessOf(
 
 export async function isThere(host: Host, path: string): Promise<boolean> {
   return (await look(host, path)) !== undefined
-}
-
-/** Whether a release on the host has a feature (release/features.ts). `release` is an id, or `current` for the one in use. */
-export async function releaseCan(host: Host, release: string, feature: string): Promise<boolean> {
-  return (await lackedBy(filesOfRelease(host, release), [feature])).length === 0
-}
-
-/** The version of brokerkit that made a release on the host. */
-export function releaseVersion(host: Host, release: string): Promise<string | undefined> {
-  return versionOf(filesOfRelease(host, release))
-}
-
-export function filesOfRelease(host: Host, release: string): ReleaseFiles {
-  const folder = release === 'current' ? `${HOME}/current` : `${HOME}/releases/${release}`
-  return {
-    has: (file) => isThere(host, `${folder}/${file}`),
-    read: async (file) => (await host.run(files.readFile(`${folder}/${file}`))).stdout,
-  }
 }
 
 async function look(host: Host, path: string): Promise<files.Found | undefined> {

@@ -1,4 +1,4 @@
-/** Sets up the timer that runs the checks of `doctor` on each host. It does nothing while the release lacks the program. */
+/** Sets up the timer that runs the checks of `doctor` on each host. */
 import { CHECK_PROGRAM, CONSOLE_FILES, HOME } from '../commands/host-layout.ts'
 import type { Look, Node } from '../hosts/node.ts'
 import { lookAtTimer } from './timers.ts'

@@ -1,12 +1,11 @@
 /** Reads which releases a host has used, and the files that it kept of each. */
 import { isDeepStrictEqual } from 'node:util'
 
-import { BUCKET_SETTINGS } from '../cluster-file/bucket.ts'
 import { readFile } from '../commands/files.ts'
 import { keptFile, lookAtUsed, parseUsed } from '../commands/release.ts'
 import { withAddresses } from '../plan/node-addresses.ts'
 import { BROKER_UNIT, CONFIG_FILES, HOME, QUORUM_UNIT } from '../commands/host-layout.ts'
-import { METRICS_LISTENER, planFromTexts, processesOf, propertiesText, type NodePlan } from '../plan/plan.ts'
+import { planFromTexts, processesOf, propertiesText, type NodePlan } from '../plan/plan.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { HostReleases } from '../release/rollback-target.ts'
@@ -15,16 +14,11 @@ import type { Node } from '../hosts/node.ts'
 import { unitFileOf } from './units.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'
-import { securityModeOf } from '../plan/security.ts'
-import { SIGNS } from '../release/features.ts'
-import { releaseCan } from './files.ts'
 import { withDisksOf, withPresentDisks } from './kept-disks.ts'
 import { withPresentProcesses } from './kept-processes.ts'
 import { refusedKeys, unfinishedKeys, withValuesOf, type KnownKeys } from './kept-settings.ts'
 import { textsOn } from './settings.ts'
 import type { Settings } from '../plan/weakening.ts'
-
-export const SIGN_OF_SECURITY = SIGNS.security
 
 export async function usedBy({ host }: Node): Promise<HostReleases> {
   return { name: host.name, ...parseUsed((await host.run(lookAtUsed(HOME))).stdout) }
@@ -33,14 +27,12 @@ export async function usedBy({ host }: Node): Promise<HostReleases> {
 type Texts = Pick<NodePlan, 'serverProperties' | 'quorumConfig' | 'units'>
 
 /** What the other nodes and cluster.yaml add to the knowledge of one node. */
-export interface HostContext {
-  /** A node that has used the release, and still has it. Default: the node itself. */
-  readonly holder?: Node
-  readonly known?: KnownKeys
+interface HostContext {
+  /** A node that has used the release, and still has it. */
+  readonly holder: Node
+  readonly known: KnownKeys
   /** The settings of a node that the upgrade from this release has never reached. */
   readonly unreached?: Settings | undefined
-  /** True if `metrics.listener` follows from the key `monitoring`, which came with the console. */
-  readonly addsMetrics?: boolean
 }
 
 /**
@@ -52,25 +44,18 @@ export async function keptHost(
   places: readonly PlannedNode[],
   used: HostReleases,
   release: string,
-  { holder = node, known, unreached, addsMetrics = false }: HostContext = {},
+  { holder, known, unreached }: HostContext,
 ): Promise<PlannedHost> {
-  const can = (feature: string): Promise<boolean> => releaseCan(holder.host, release, feature)
   const isOwn = holder === node || (await hasKept(node, used, release))
   const texts = await (isOwn ? keptTexts(node, used, release) : borrowedTexts(node, holder, release))
   const [kept, present] = [parseProperties(texts.serverProperties), await presentSettings(node)]
-  if (securityModeOf(present) !== 'none' && !(await can('security'))) throw lacksSecurity(release)
-  // The release would not plan these lines. If they stayed, the next upgrade would take them for edits.
-  const unplanned = [
-    ...((await can('bucket')) ? [] : Object.values(BUCKET_SETTINGS)),
-    ...(addsMetrics && !(await can('console')) ? [METRICS_LISTENER] : []),
-  ]
   const undone = [...refusedKeys(known, present), ...unfinishedKeys(kept, present, unreached)]
-  const settings = withValuesOf(new Map(), unplanned, withValuesOf(kept, undone, present))
+  const settings = withValuesOf(kept, undone, present)
   const serverProperties = isDeepStrictEqual(settings, kept)
     ? texts.serverProperties
     : propertiesText(settings)
-  const withDisks = await withPresentDisks(node, release, texts, present, holder)
-  const fitted = await withPresentProcesses(node, release, withDisks, processesOf(present), holder)
+  const withDisks = await withPresentDisks(node, texts, present)
+  const fitted = await withPresentProcesses(node, withDisks, processesOf(present))
   return {
     ...node,
     plan: planFromTexts(
@@ -117,13 +102,6 @@ async function keptTexts(node: Node, used: HostReleases, release: string): Promi
     text(unitFileOf(QUORUM_UNIT)),
   ])
   return { serverProperties, quorumConfig, units: { [BROKER_UNIT]: broker, [QUORUM_UNIT]: quorum } }
-}
-
-export function lacksSecurity(release: string): ProvisionError {
-  return new ProvisionError(
-    `release ${release} has no TLS, authentication or ACLs, so it cannot run a secure cluster. Nothing was changed. To use the release of this ` +
-      'checkout: npm run provision -- upgrade',
-  )
 }
 
 async function presentSettings(node: Node): Promise<ReadonlyMap<string, string>> {

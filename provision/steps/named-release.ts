@@ -9,23 +9,21 @@ import path from 'node:path'
 import process from 'node:process'
 
 import { unpackArchive } from '../release/archive.ts'
-import { planProgram, PRINT_KEYS } from '../commands/on-host.ts'
+import { programOf, PRINT_KEYS } from '../commands/on-host.ts'
 import { lookAtRelease, packRelease, parseRelease, type FoundRelease } from '../commands/release.ts'
 import type { Output } from '../ssh/host.ts'
-import { keptHost, lacksSecurity, usedBy } from './kept-host.ts'
-import { refuseOtherDisks } from './kept-disks.ts'
-import { filesOfRelease } from './files.ts'
+import { usedBy } from './kept-host.ts'
 import { HOME, USER } from '../commands/host-layout.ts'
-import { planFromTexts, plannedMode, type ClusterSettings, type NodePlan } from '../plan/plan.ts'
+import { planFromTexts, type ClusterSettings, type NodePlan } from '../plan/plan.ts'
 import type { Answer } from '../on-host/plan-program.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { digestOf, exists } from '../release/sources.ts'
 import { archiveOf, idOfSums, parseSums, type Release, type ReleaseOptions } from '../release/release.ts'
 import type { Node } from '../hosts/node.ts'
-import { FEATURES, lackedBy, type ReleaseFiles } from '../release/features.ts'
+import { versionIn } from '../release/versions.ts'
+import { readFile as readOnHost } from '../commands/files.ts'
 import { ignoredKeys, keysIn, keysKnownTo, refusedKeys, type KnownKeys } from './kept-settings.ts'
-import { refuseLackedFeatures } from './needed-features.ts'
-import { isList } from '../cluster-file/oauth.ts'
+import { refuseOldRelease, releaseVersion } from './old-release.ts'
 import type { Settings } from '../plan/weakening.ts'
 
 export interface ChosenRelease {
@@ -40,8 +38,6 @@ type Archive = Pick<Release, 'file' | 'sha256' | 'sizeBytes' | 'unpackedBytes'>
 /** For a release that all hosts already have, so that nothing is sent. */
 const NONE: Archive = { file: '', sha256: '', sizeBytes: 0, unpackedBytes: 0 }
 const PROGRAM = 'provision/on-host/plan-program.ts'
-/** The exit code for a release from before the program existed. */
-const IS_OLDER = 3
 const ASK_TIMEOUT_MS = 60_000
 const FETCH_TIMEOUT_MS = 30 * 60_000
 
@@ -55,34 +51,28 @@ export async function namedRelease(
   const having = nodes.filter((_, index) => isWhole(found[index]!))
   const archive = having.length === nodes.length ? NONE : await archiveFrom(having[0], id, options)
   const [first] = having
-  const ask = (settings: ClusterSettings): Promise<Answer | undefined> =>
+  const ask = (settings: ClusterSettings): Promise<Answer> =>
     first === undefined
       ? whileUnpacked(archive.file, id, async (folder) => answerOf(id, await askHere(folder, settings)))
       : plannedBy(first, id, settings)
-  const lacks = await (first === undefined
-    ? whileUnpacked(archive.file, id, (folder) => lackedBy(filesIn(folder), FEATURES))
-    : lackedBy(filesOfRelease(first.host, id), FEATURES))
-  return {
-    release: { id, architecture: options.architecture, ...archive, lacks },
-    async plan(those, settings) {
-      refuseLackedFeatures(id, lacks, { hasIssuers: isList(settings.security?.oauth) })
-      const answer = await ask(settings)
-      const isSecure = answer?.every((texts) => plannedMode(texts) !== 'none') === true
-      if (settings.security !== undefined && !isSecure) throw lacksSecurity(id)
-      if (answer === undefined) {
-        options.report(
-          `release ${id} is too old to say which settings and units it needs, so they stay unchanged. To change settings, use set. To change everything, use upgrade`,
-        )
-      }
-      const plans = await Promise.all(
-        those.map(async (node) => {
-          if (answer === undefined) return keptPlan(node, settings, id)
-          const { inventory } = node
-          const texts = answer[settings.nodes.findIndex((one) => one.id === inventory.id)]!
-          return planFromTexts(inventory, texts, settings.trust)
-        }),
+  const version = await (first === undefined
+    ? whileUnpacked(archive.file, id, async (folder) =>
+        versionIn(await readFile(path.join(folder, 'package.json'), 'utf8')),
       )
-      refuseOtherDisks(id, plans)
+    : releaseVersion(first.host, id))
+  refuseOldRelease(
+    id,
+    version,
+    'Remove the value of release from cluster.yaml. The hosts then keep the release that they use, and new hosts get the release of this checkout.',
+  )
+  return {
+    release: { id, architecture: options.architecture, ...archive },
+    async plan(those, settings) {
+      const answer = await ask(settings)
+      const plans = those.map(({ inventory }) => {
+        const texts = answer[settings.nodes.findIndex((one) => one.id === inventory.id)]!
+        return planFromTexts(inventory, texts, settings.trust)
+      })
       if (found.every(({ current }) => current === id) && Object.keys(settings.brokerSettings).length === 0)
         return plans
       const known = await (first === undefined
@@ -99,12 +89,6 @@ export async function namedRelease(
 /** True if neither one of these hosts nor this machine has the release. */
 export async function isLost(id: string, nodes: readonly Node[], options: Options): Promise<boolean> {
   return !(await foundOn(nodes, id)).some(isWhole) && !(await exists(archiveOf(id, options)))
-}
-
-/** True if the release can be brought to another machine, and can plan its settings there. */
-export async function canCopy(id: string, nodes: readonly Node[], options: Options): Promise<boolean> {
-  const plans = await Promise.all(nodes.map(({ host }) => filesOfRelease(host, id).has(PROGRAM)))
-  return plans.includes(true) && !(await isLost(id, nodes, options))
 }
 
 function foundOn(nodes: readonly Node[], id: string): Promise<FoundRelease[]> {
@@ -147,16 +131,15 @@ export async function releaseFrom(
   id: string,
   options: Omit<Options, 'architecture'>,
 ): Promise<Release> {
-  const { architecture } = JSON.parse(await filesOfRelease(holder.host, id).read('RELEASE')) as Release
+  const { architecture } = JSON.parse(
+    (await holder.host.run(readOnHost(`${HOME}/releases/${id}/RELEASE`))).stdout,
+  ) as Release
   if (architecture !== 'x64' && architecture !== 'arm64')
     throw new ProvisionError(`${holder.host.name}: the file RELEASE of release ${id} is damaged`)
   return { id, architecture, ...(await archiveFrom(holder, id, { ...options, architecture })) }
 }
 
-/**
- * Returns the text of server.properties that the release in use writes for a node. Undefined if that release is too old
- * to do so.
- */
+/** Returns the text of server.properties that the release in use writes for a node. Undefined if the node has no release. */
 export async function propertiesByRelease(
   node: Node,
   settings: ClusterSettings,
@@ -166,20 +149,20 @@ export async function propertiesByRelease(
   return answer?.[settings.nodes.findIndex(({ id }) => id === node.inventory.id)]?.serverProperties
 }
 
-/** Asks a release on a host for the settings and units of all nodes. Undefined if the release is too old to answer. */
-async function plannedBy({ host }: Node, id: string, settings: ClusterSettings): Promise<Answer | undefined> {
-  return answerOf(id, await host.attempt(planProgram(HOME, USER, id), { stdin: JSON.stringify(settings) }))
+/** Asks a release on a host for the settings and units of all nodes. */
+async function plannedBy({ host }: Node, id: string, settings: ClusterSettings): Promise<Answer> {
+  return answerOf(
+    id,
+    await host.attempt(programOf(`${HOME}/releases/${id}`, USER, PROGRAM), {
+      stdin: JSON.stringify(settings),
+    }),
+  )
 }
 
-function answerOf(id: string, { exitCode, stdout, stderr }: Output): Answer | undefined {
-  if (exitCode === IS_OLDER) return undefined
+function answerOf(id: string, { exitCode, stdout, stderr }: Output): Answer {
   if (exitCode === 0) return JSON.parse(stdout) as Answer
   const why = /^\w*Error: (.*)$/m.exec(stderr)?.[1] ?? stderr
   throw new ProvisionError(`release ${id} cannot be started with these settings: ${why}`)
-}
-
-async function keptPlan(node: Node, { nodes }: ClusterSettings, id: string): Promise<NodePlan> {
-  return (await keptHost(node, nodes, await usedBy(node), id)).plan
 }
 
 /** `source` is a host that has the release, if there is one. */
@@ -249,13 +232,6 @@ async function whileUnpacked<T>(file: string, id: string, work: (folder: string)
   }
 }
 
-function filesIn(folder: string): ReleaseFiles {
-  return {
-    has: (file) => exists(path.join(folder, file)),
-    read: (file) => readFile(path.join(folder, file), 'utf8'),
-  }
-}
-
 async function isRelease(folder: string, id: string): Promise<boolean> {
   const sums = parseSums(await readFile(path.join(folder, 'SHA256SUMS'), 'utf8').catch(() => ''))
   for (const [name, sum] of sums) {
@@ -268,7 +244,6 @@ async function isRelease(folder: string, id: string): Promise<boolean> {
 
 async function askHere(folder: string, settings: ClusterSettings): Promise<Output> {
   const program = path.join(folder, PROGRAM)
-  if (!(await exists(program))) return { exitCode: IS_OLDER, stdout: '', stderr: '' }
   const { execa } = await import('execa')
   const {
     exitCode = null,

@@ -25,7 +25,6 @@ export async function unreachableIssuers(
       const { exitCode, stdout } = await host.attempt(releaseProgram(HOME, USER, 'oauth-keys'), {
         stdin: JSON.stringify(question),
       })
-      // An earlier release lacks the program.
       const reasons = exitCode === 0 ? (JSON.parse(stdout) as (string | null)[]) : []
       return reasons.flatMap((reason, index) => (reason ? { id: inventory.id, reason, index } : []))
     }),

@@ -33,7 +33,7 @@ import { processesOf, type NodePlan } from '../plan/plan.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { tellNowAndThen, type Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { keysThatWantARestart, lacksGateway, quorumKeysThatWantARestart } from '../plan/settings-in-effect.ts'
+import { keysThatWantARestart, quorumKeysThatWantARestart } from '../plan/settings-in-effect.ts'
 import type { Release } from '../release/release.ts'
 import { memberLoss } from './member-data.ts'
 import type { Node } from '../hosts/node.ts'
@@ -109,10 +109,6 @@ export function lookAtServices(
     if (!commands.isRunning(state)) {
       return [{ node, unit, what: 'start', because: `it is ${state.active}`, atOnce: true }]
     }
-    const isMute =
-      unit === QUORUM_UNIT && view?.image === undefined && view?.members.every(({ healthy }) => healthy)
-    if (isMute && lacksGateway(startedText(unit, state), plan.quorumConfig))
-      return [{ node, unit, what: 'restart', because: 'its JSON gateway is off', atOnce: true }]
     const because = staleness(plan, unit, state) ?? (repaired ? 'its release was altered' : undefined)
     if (because === undefined) return []
     const isReached = serves(view, unit, node) && !(unit === BROKER_UNIT && isCutOff(state, addresses))

@@ -1,15 +1,11 @@
 /** Sets up a service that a timer starts: the files of both units, and the running timer. */
-import { readFileSync } from 'node:fs'
-import path from 'node:path'
-
 import * as commands from '../commands/units.ts'
 import type { Pending } from '../plan/difference.ts'
 import { render } from '../plan/render.ts'
+import { unitTemplate } from '../release/unit-templates.ts'
 import { lookAtFile } from './files.ts'
 import type { Look, Node } from '../hosts/node.ts'
 import { timerRuns } from './unit-states.ts'
-
-const TEMPLATES = path.resolve(import.meta.dirname, '../../systemd')
 
 /** `units` has the values for the fields of each template in systemd/, by the template's name. */
 export async function lookAtTimer(
@@ -22,7 +18,7 @@ export async function lookAtTimer(
   const [runs, ...found] = await Promise.all([
     timerRuns(node, timer),
     ...Object.entries(units).map(([unit, fields]) => {
-      const text = render(unit, readFileSync(path.join(TEMPLATES, unit), 'utf8'), fields)
+      const text = render(unit, unitTemplate(unit), fields)
       return lookAtFile(host, {
         path: `${commands.UNIT_FOLDER}/${unit}`,
         owner: 'root:root',

@@ -4,7 +4,7 @@ import type { AdminRequest } from '../on-host/users.ts'
 import type { ShareGroups } from '../on-host/queues.ts'
 import type { UsersFile } from '../cluster-file/security.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
-import { askAt, OlderRelease } from '../cluster/broker-admin.ts'
+import { askAt } from '../cluster/broker-admin.ts'
 import { viewFromAny } from '../cluster/cluster-view.ts'
 import type { Node } from '../hosts/node.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
@@ -59,7 +59,7 @@ export function lookAtUsers(
     pending,
     remarks: [
       ...(image === undefined && secure ? [] : remarksOn(file, image, secure, copied)),
-      ...queueRemarks(file, groups),
+      ...queueRemarks(groups),
     ],
     firstUser: secure ? firstUserOf(file, image) : undefined,
   }
@@ -71,18 +71,12 @@ export async function send(hosts: readonly PlannedHost[], request: AdminRequest)
     portsOfBrokers(9092, processes).map((port) => hostAndPort(address, port)),
   )
   const input = JSON.stringify(request)
-  const command = 'queue' in request ? 'queues' : 'users'
-  return (await askAt<{ unconfirmed: readonly string[] }>(hosts[0]!, brokers, [command], input)).unconfirmed
+  return (await askAt<{ unconfirmed: readonly string[] }>(hosts[0]!, brokers, ['users'], input)).unconfirmed
 }
 
 export function shareGroupsOn(nodes: readonly Node[], queues: readonly string[]): Promise<ShareGroups> {
   const brokers = nodes.map(({ inventory }) => hostAndPort(inventory.address, 9092))
-  return askAt<ShareGroups>(nodes[0]!, brokers, ['share-groups'], JSON.stringify(queues)).catch(
-    (error: unknown) => {
-      if (error instanceof OlderRelease) return { isServed: false, ids: [], taken: [], unstarted: [] }
-      throw error
-    },
-  )
+  return askAt<ShareGroups>(nodes[0]!, brokers, ['share-groups'], JSON.stringify(queues))
 }
 
 /** Undefined if the file has no queues, or if the brokers do not answer. A run must still be able to repair them. */

@@ -38,8 +38,8 @@ export const workerInstaller: Installer<WantedWorkers> = {
   files,
   awaitReady: (node) => askWorker(node, 'GET', '/'),
   async besides(scene) {
-    const { wanted, able, ofUser } = scene
-    if (able.length === 0) return {}
+    const { wanted, hosts, ofUser } = scene
+    if (hosts.length === 0) return {}
     const { remarks = [], ...changes } = await lookAtConnectors(scene)
     return {
       ...changes,
@@ -58,7 +58,7 @@ function files(desired: DesiredWorkers, place: HostPlace): CompanionFile[] {
   return [
     {
       name: nameOf(CONNECT_FILES.references),
-      text: `# Written by brokerkit.\n${formatProperties(Object.entries(textsOf(secrets, 'connectors')))}`,
+      text: formatProperties(Object.entries(textsOf(secrets, 'connectors'))),
       ...hidden,
     },
     { name: nameOf(CONNECT_FILES.restUsers), text: `admin=${passwordOf(secrets, 'rest')}\n`, ...hidden },
@@ -80,12 +80,12 @@ function files(desired: DesiredWorkers, place: HostPlace): CompanionFile[] {
 }
 
 /** A connector goes before its rights and its plugin do, and comes after them. */
-async function lookAtConnectors({ wanted, kept, able, secrets }: Scene<WantedWorkers>): Promise<Besides> {
+async function lookAtConnectors({ wanted, kept, hosts, secrets }: Scene<WantedWorkers>): Promise<Besides> {
   const connectors = wanted === null ? {} : wanted.connectors
   if (connectors === undefined) return {}
   const remarks = secretRemarks(connectors, secrets)
-  const asked = await firstWorker(able.filter(({ found }) => isRunning(found.state)))
-  const { node = able[0]!, present = new Map() } = asked ?? {}
+  const asked = await firstWorker(hosts.filter(({ found }) => isRunning(found.state)))
+  const { node = hosts[0]!, present = new Map() } = asked ?? {}
   if (asked === undefined && kept !== undefined && wanted !== null)
     return { last: on(node, [laterComparison(node, connectors, secrets)]), remarks }
   return {

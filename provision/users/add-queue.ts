@@ -12,7 +12,7 @@ import {
   type QueueSettings,
 } from '../cluster-file/queues.ts'
 import type { TopicSettings, UserSettings } from '../cluster-file/security.ts'
-import { notServedText, takenText } from '../on-host/queues.ts'
+import { takenText } from '../on-host/queues.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { aclDifferences, queueDifferences, type Change } from './differences.ts'
 import { aclsByUser, entryOf, wantedAcls } from './rights.ts'
@@ -51,7 +51,6 @@ export async function addQueue(
       )
   }
   const [image, groups] = await Promise.all([cluster.image(), cluster.shareGroups([name])])
-  if (!groups.isServed) throw new ProvisionError(notServedText(name))
   if (groups.taken.length > 0) throw new ProvisionError(`${takenText(name)}. Nothing was changed.`)
   const hasTopic = image.topics.has(name) || Object.hasOwn(file.topics ?? {}, name)
   // With more partitions, a long job holds up those that only its worker is assigned.

@@ -12,7 +12,7 @@ import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { isList } from '../cluster-file/oauth.ts'
 import type { TopicSettings, UserSettings, UsersFile } from '../cluster-file/security.ts'
 import { groupSettingsOf, TAKES_DEAD_LETTERS, TOPIC_KEY, topicsOfQueue } from '../cluster-file/queues.ts'
-import { notServedText, takenText, type ShareGroups } from '../on-host/queues.ts'
+import { takenText, type ShareGroups } from '../on-host/queues.ts'
 import { quote } from '../commands/shell.ts'
 import { inLine } from '../../diagnosis/words.ts'
 import type { Found } from '../plan/difference.ts'
@@ -97,7 +97,7 @@ export function queueDifferences(
   })
 }
 
-/** The existing topics of a queue can still be changed after a rollback to a release without share groups. */
+/** The existing topics of a queue can still be changed while another type of group has its name. */
 function forQueue(difference: UsersDifference, queue: string): UsersDifference {
   const { request } = difference
   const needsQueue =
@@ -106,10 +106,8 @@ function forQueue(difference: UsersDifference, queue: string): UsersDifference {
 }
 
 /** What keeps the queues of the file from working. */
-export function queueRemarks({ queues = {} }: UsersFile, groups: ShareGroups | undefined): string[] {
-  return groups?.isServed === false
-    ? Object.keys(queues).map(notServedText)
-    : (groups?.taken.map(takenText) ?? [])
+export function queueRemarks(groups: ShareGroups | undefined): string[] {
+  return groups?.taken.map(takenText) ?? []
 }
 
 /** The file decides for all teams, so a team that it lacks loses its permissions. */

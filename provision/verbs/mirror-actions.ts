@@ -21,8 +21,6 @@ export interface Options extends Omit<Command, 'name'> {
   readonly yes?: boolean
 }
 
-const NOT_COMPARED =
-  "The release on the hosts does not check for deleted records or an application's own topics, and ignores --trim-topics. To get that: npm run provision -- upgrade"
 const NOT_CONFIRMED: Outcome = {
   exitCode: EXIT_CODES.failed,
   text: '0 changed: you did not confirm.',
@@ -55,9 +53,8 @@ export async function act(
     )
   const { acceptTopics, acceptGroups, trimTopics } = options
   const ended = await run(site, { name, topics, dryRun, acceptTopics, acceptGroups, trimTopics })
-  const isOfOldRelease = name === 'cut-over' && ended.topics.length > 0 && ended.trimmed === undefined
   return outcome(
-    isOfOldRelease ? { ...ended, remarks: [NOT_COMPARED, ...ended.remarks] } : ended,
+    ended,
     (report) => endText(name, report, site.bootstrap),
     dryRun ? EXIT_CODES.unwell : EXIT_CODES.failed,
     { bootstrap: site.bootstrap },

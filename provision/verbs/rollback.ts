@@ -3,9 +3,8 @@ import process from 'node:process'
 
 import { Option } from 'commander'
 
-import { COMPANION_NAMES } from '../cluster-file/companions/list.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
-import { QUEUES_FEATURE } from '../release/features.ts'
+import { RELEASE_BEFORE } from '../release/versions.ts'
 import {
   acceptUnavailableOption,
   acceptUnreachableOption,
@@ -15,28 +14,22 @@ import {
   type AcceptUnavailable,
 } from './verb.ts'
 
-export const rollback = verb<
-  AcceptUnavailable & { readonly preview?: true; readonly turnOff?: readonly string[] }
->({
+export const rollback = verb<AcceptUnavailable & { readonly preview?: true }>({
   name: 'rollback',
   summary: 'roll back to the previous release, one node at a time',
   description:
     'Rolls back to the previous release, one node at a time, with the units that it was started with. ' +
     'The brokers keep their settings. The command first names each setting that the release does not know. ' +
     'If an upgrade stopped half-way, only the nodes with the new release roll back. The nodes keep their number of brokers. ' +
-    'Refused if the release lacks a service that is in use, such as the schema registry or queues.',
+    `Refused if that release is older than ${RELEASE_BEFORE.version}.`,
   options: [
     new Option('--preview', 'show what would change, and change nothing'),
-    new Option('--turn-off <services...>', 'roll back even if the release lacks these services').choices([
-      ...COMPANION_NAMES,
-      QUEUES_FEATURE,
-    ]),
     acceptUnavailableOption(),
     acceptUnreachableOption(),
     withoutOption(),
     clusterNameOption(),
   ],
-  async hosts({ target, ...options }, { acceptUnavailable = false, preview, turnOff = [] }) {
+  async hosts({ target, ...options }, { acceptUnavailable = false, preview }) {
     const { previewRollback, previewText, rollbackHosts } = await import('../apply/rollback.ts')
     if (preview) {
       const found = await previewRollback(target, options)
@@ -46,7 +39,7 @@ export const rollback = verb<
         json: { ok: true, ...found, changed: 0 },
       }
     }
-    const result = await rollbackHosts(target, { ...options, acceptUnavailable, turnOff })
+    const result = await rollbackHosts(target, { ...options, acceptUnavailable })
     return {
       exitCode: EXIT_CODES.done,
       text:

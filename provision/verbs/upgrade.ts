@@ -2,6 +2,7 @@
 import { Option } from 'commander'
 
 import { EXIT_CODES } from '../operator/outcome.ts'
+import { RELEASE_BEFORE, UPGRADE_WITH_STOP } from '../release/versions.ts'
 import {
   acceptUnavailableOption,
   acceptUnreachableOption,
@@ -20,7 +21,8 @@ export const upgrade = verb<AcceptUnavailable & Undo & { readonly preview?: true
     'Installs the release of this checkout on the hosts, one node at a time, controller last. Changes nothing else. ' +
     'If a node fails, the upgrade stops there and the other nodes keep serving.\n\n' +
     'It first shows both versions, and the upgrade notes of the changelog between them. ' +
-    'If cluster.yaml has the key release, that key gets the new release.',
+    'If cluster.yaml has the key release, that key gets the new release. ' +
+    `From a version before ${RELEASE_BEFORE.version}, all brokers stop for the upgrade, which needs --accept-unavailable.`,
   options: [
     new Option('--preview', 'show the versions and the upgrade notes, and change nothing'),
     acceptUnavailableOption(),
@@ -34,9 +36,10 @@ export const upgrade = verb<AcceptUnavailable & Undo & { readonly preview?: true
     if (preview) {
       const { upgradeNotesLines } = await import('../apply/upgrade-notes.ts')
       const notes = await previewUpgrade(target, options)
-      const next =
-        'Nothing was changed. To see the changes on each host: npm run provision -- plan\n' +
-        'The upgrade refuses topics that need all of their replicas. To list them: npm run provision -- doctor'
+      const next = notes.stopsBrokers
+        ? `Nothing was changed. To upgrade with a stop: ${UPGRADE_WITH_STOP}`
+        : 'Nothing was changed. To see the changes on each host: npm run provision -- plan\n' +
+          'The upgrade refuses topics that need all of their replicas. To list them: npm run provision -- doctor'
       return {
         exitCode: EXIT_CODES.done,
         text: [...upgradeNotesLines(notes), next].join('\n'),

@@ -58,7 +58,7 @@ export function backupProblems(node: SeenNode): Problem[] {
   return hasFailed(node) ? problems.map((problem) => ({ ...problem, text: failure })) : problems
 }
 
-/** An earlier release has fewer timers. `plan` shows a timer that is not installed. */
+/** `plan` shows a timer that is not installed. */
 export function timerProblems(node: SeenNode): Problem[] {
   const off = Object.entries(node.host.timers ?? {})
     .filter(([, { active, enabled, isAbsent }]) => isAbsent !== true && (active !== 'active' || !enabled))

@@ -161,9 +161,9 @@ function missingProblems({ name, title, unit, atStake }: Listed, nodes: ClusterF
       kind: 'service-down',
       about: name,
       text: `cluster.yaml asks for ${title}, but ${unit} is not installed on ${namesOf(without)}`,
-      cause: 'the release in use lacks this service, or its unit was removed.',
+      cause: 'its unit was removed.',
       why: `${atStake} may not work.`,
-      ...fix`after a rollback: [[npm run provision -- upgrade]]; otherwise: [[npm run provision -- apply]]`,
+      ...fix`[[npm run provision -- apply]]`,
     },
   ]
 }

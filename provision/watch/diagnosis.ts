@@ -6,6 +6,8 @@
 import { bucketProblems } from '../../diagnosis/bucket-problems.ts'
 import { connectProblems } from '../../diagnosis/connect-problems.ts'
 import { rackProblems } from '../../diagnosis/rack-problems.ts'
+import { isTooOld, KIT_BEFORE, TOO_OLD_PAGE, UPGRADE_WITH_STOP } from '../release/versions.ts'
+import { tooOldText } from '../steps/old-release.ts'
 import { runText } from '../applied/record.ts'
 import { isRunning } from '../commands/units.ts'
 import { BROKER_UNIT, CERTIFICATE_FILES, QUORUM_UNIT } from '../commands/host-layout.ts'
@@ -94,6 +96,7 @@ export function diagnose(facts: ClusterFacts): Finding[] {
         facts.nodes.filter(isSeen).map(({ id, host }) => ({ id, ...softwareOf(host) })),
         facts.nowMs,
       ),
+    'the versions': () => tooOldProblems(facts),
     "the quorum's ports": () => quorumPortProblems(facts),
     'the quorum': () => quorumProblems(facts),
     'the racks': () => rackProblems(facts.nodes),
@@ -128,6 +131,15 @@ export function diagnose(facts: ClusterFacts): Finding[] {
     errorLinesOf(facts),
     change && runText(change),
   )
+}
+
+function tooOldProblems({ nodes }: ClusterFacts): Problem[] {
+  const old = nodes.flatMap(({ id, host }) =>
+    isTooOld(host?.version) ? { id, version: host!.version! } : [],
+  )
+  if (old.length === 0) return []
+  const advice = fix`to upgrade, with a stop of all brokers: [[${UPGRADE_WITH_STOP}]]; for no stop, or for other commands, use ${KIT_BEFORE}: ${TOO_OLD_PAGE}`
+  return [{ kind: 'release-too-old', text: tooOldText(old), ...advice }]
 }
 
 function hostProblems(node: SeenNode, facts: ClusterFacts): Problem[] {

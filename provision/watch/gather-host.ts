@@ -7,7 +7,7 @@ import { askBackups, parseBackups } from '../commands/backups.ts'
 import { isRunning } from '../commands/units.ts'
 import { readFile as readText } from '../commands/files.ts'
 import { certificatesOf, readHostCertificates } from '../certificates/host-certificates.ts'
-import { releaseVersion } from '../steps/files.ts'
+import { versionIn } from '../release/versions.ts'
 import { lookAtRelease, parseRelease } from '../commands/release.ts'
 import { sudoersFile } from '../commands/users.ts'
 import {
@@ -71,7 +71,6 @@ export async function gatherHost(
 ): Promise<HostFacts> {
   const { host } = node
   const companions = lookAtCompanions(node, wanted)
-  const version = releaseVersion(host, 'current').catch(() => undefined)
   const [units, certificates, vitals, loss, meta, file, manifest, security, upkeep, ...lastWords] =
     await Promise.all([
       unitStates(node),
@@ -96,7 +95,7 @@ export async function gatherHost(
     vitals,
     security,
     processes: processesOf(settings),
-    version: await version,
+    version: versionIn(manifest.stdout),
     releasedOn: /"releasedOn": "([\d-]+)"/.exec(manifest.stdout)?.[1],
     disks: await lookAtDisks(node, settings),
     memberLoss: loss,

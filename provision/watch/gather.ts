@@ -46,10 +46,8 @@ import type { HostError } from '../ssh/host-errors.ts'
 import { stuckPeers } from './lost-packets.ts'
 import type { Symptoms } from '../../common/runtime/symptoms.ts'
 import { desiredIn } from '../cluster-file/companions/list.ts'
-import { releaseDateIn } from '../release/changelog.ts'
+import { isTooOld } from '../release/versions.ts'
 import { gatherHost } from './gather-host.ts'
-
-const KIT = `${import.meta.dirname}/../..`
 
 /** What was read from one host. */
 interface HostLook extends Omit<HostFacts, 'reserveBytes' | 'forecast' | 'logBytes'> {
@@ -164,16 +162,16 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[], file: Clust
     blockedExtraPorts(node, others, { mode: security.mode, processes, mustListen: true }),
     isRunning(units[BROKER_UNIT]) ? undefined : whyAnyLocked(node).catch(() => undefined),
   ])
-  // The releases before 0.5 do not state their date.
-  const releasedOn = found.releasedOn ?? (await releaseDateIn(KIT, version))
-  const ofServices = { bucket, symptoms, worker, console, keyFiles, locked }
+  // The services of an old release report in forms that this kit does not know.
+  const reports = isTooOld(version) ? { companions: [] } : { bucket, symptoms, worker, console }
   return {
     ...found,
-    ...ofServices,
+    ...reports,
+    keyFiles,
+    locked,
     clock,
     use,
     blockedPorts,
-    releasedOn,
     record: records[0],
     stuckPeers: stuck,
   }
@@ -191,7 +189,6 @@ async function lookAtConsole(node: Node): Promise<ConsoleFacts | undefined> {
   return { down: isRunning(state) ? undefined : ended, upMs, health: parseHealth(health.stdout) }
 }
 
-/** An earlier release lacks the program. */
 async function lookAtSymptoms({ host, inventory }: Node, processes: number): Promise<Symptoms[]> {
   try {
     const { stdout } = await host.run(

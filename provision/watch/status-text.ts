@@ -1,5 +1,5 @@
 /** Formats a status for a screen of 80 columns. */
-import { releaseText } from '../release/features.ts'
+import { releaseText } from '../release/versions.ts'
 import { formatBytes } from '../../common/units.ts'
 import { bucketText } from '../../diagnosis/bucket-problems.ts'
 import { nodesText, runningText, worstOf } from '../../diagnosis/connect-problems.ts'

@@ -54,7 +54,6 @@ export function symptomProblems(facts: SymptomFacts, nodes: readonly NamedNode[]
   ]
 }
 
-/** No broker of an earlier release reports. */
 function unreported({ symptoms, asked = [] }: SymptomFacts): Problem[] {
   const silent = asked.filter((id) => !symptoms.some(({ broker }) => broker === id))
   if (silent.length === 0 || symptoms.length === 0) return []
@@ -64,7 +63,7 @@ function unreported({ symptoms, asked = [] }: SymptomFacts): Problem[] {
       severity: 'notice',
       about: 'refusals',
       text: `the refusals and the heap of broker ${silent.join(', ')} are not known`,
-      cause: 'the broker has not answered in time, or has an earlier release.',
+      cause: 'the broker has not answered in time.',
       command: 'run this command again',
     },
   ]

@@ -1,8 +1,5 @@
-/** The life of a bucket on hosts that begin with a release that knows none. The tests build on each other, in this order. */
+/** The life of a bucket on hosts that begin without one. The tests build on each other, in this order. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import process from 'node:process'
-
-import { execa } from 'execa'
 
 import { newPrivateKey, publicKeyOf, unseal } from '../../common/security/age.ts'
 import { CONFIG_FOLDER, HOME } from '../../provision/commands/host-layout.ts'
@@ -14,14 +11,11 @@ import { destroy } from '../../provision/verbs/destroy.ts'
 import { masterKey } from '../../provision/verbs/master-key.ts'
 import { plan } from '../../provision/verbs/plan.ts'
 import { replaceNode } from '../../provision/verbs/replace-node.ts'
-import { rollback } from '../../provision/verbs/rollback.ts'
 import { set } from '../../provision/verbs/set.ts'
 import { status } from '../../provision/verbs/status.ts'
 import { folderOf } from '../../provision/verbs/target.ts'
-import { upgrade } from '../../provision/verbs/upgrade.ts'
 import type { VerbOf } from '../../provision/verbs/verb.ts'
 import { seaweedfs } from '../setup/seaweedfs.ts'
-import { unpackFormerRelease } from '../support/former-release.ts'
 import { BUCKET, LOGIN, startHostsBucket, type HostsBucket } from '../support/hosts-bucket.ts'
 import { both, describeWith } from '../support/requires.ts'
 import { S3_CREDENTIALS } from '../support/seaweedfs.ts'
@@ -37,10 +31,8 @@ await describeWith(both(hostsWithEtcd, seaweedfs), 'hosts with a bucket', ([need
 
   beforeAll(async () => {
     bucket = await startHostsBucket(store, used.trial, newPath('bucket'))
-    const former = newPath('former')
-    unpackFormerRelease(former, '1ca2807')
     used.trial.keys = { security: 'none', broker: { processes: 1 } }
-    await execa(process.execPath, used.trial.commandLineOf(former))
+    await used.trial.provision()
     write({ bucket: bucket.line, ui: { enabled: false } })
   }, 600_000)
   afterAll(() => bucket?.stop())
@@ -96,15 +88,6 @@ await describeWith(both(hostsWithEtcd, seaweedfs), 'hosts with a bucket', ([need
     await expectSecrets()
     rmSync(bucket.line.loginFile)
     expect(await run(apply, {})).toContain('0 changed, 0 started, 0 restarted')
-  })
-
-  test('a rollback says that it ends the backup, and the upgrade resumes it', async () => {
-    expect(await run(rollback, {})).toContain('THERE IS NO BACKUP')
-    write({ release: null })
-    expect(await run(plan, {})).toContain('THERE IS NO BACKUP')
-    await run(upgrade, {})
-    write({ release: undefined })
-    await expectUploads('upgraded', 3)
   })
 
   test('new secrets and people reach the bucket', async () => {

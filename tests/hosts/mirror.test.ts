@@ -1,4 +1,4 @@
-/** A secure cluster of 632c876d is upgraded, and takes over the topics of another cluster. The tests build on each other. */
+/** A secure cluster of the last release is upgraded, and takes over the topics of another cluster. The tests build on each other. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
@@ -11,7 +11,8 @@ import { tempFolder } from '../support/temp-folder.ts'
 import { clientOf, hostsWithEtcd, useHosts } from '../support/use-hosts.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import type { WireClient } from '../support/wire-client.ts'
-import { formerKit, Operator } from './journey/operator.ts'
+import { unpackFormerRelease } from '../support/former-release.ts'
+import { Operator } from './journey/operator.ts'
 
 const PATIENCE_MS = 240_000
 const newPath = tempFolder()
@@ -52,11 +53,12 @@ await describeWith(hostsWithEtcd, 'the verb mirror', (needed) => {
 
   afterAll(() => source?.stop())
 
-  test('it needs an upgrade, and then checks and starts', async () => {
+  test('it checks and starts', async () => {
     const { trial } = used
     source = await startSource(`${subnetOf(trial.host(1).address)}.1`)
     await source.setPassword('sesame')
-    operator = new Operator(newPath('shop'), formerKit(newPath('former')), '')
+    operator = new Operator(newPath('shop'), newPath('former'), '')
+    unpackFormerRelease(operator.kit)
     await trial.writeClusterFile()
     operator.edit(
       JSON.parse(readFileSync(trial.target().clusterFile!.path, 'utf8')) as Record<string, unknown>,
@@ -65,7 +67,6 @@ await describeWith(hostsWithEtcd, 'the verb mirror', (needed) => {
     admin = (await operator.json<{ firstUser: Login }>('apply')).firstUser
     operator.kit = trial.place().root!
     source.writeSettings(operator.folder, 'sesame')
-    await expectRefusal('mirror start --from old.properties', 'First: npm run provision -- upgrade')
     await operator.run('upgrade')
     withoutMirror = readFileSync(file(), 'utf8')
     expect((await operator.run('mirror check --from old.properties')).stdout).toContain('add-user shop')
@@ -101,9 +102,8 @@ await describeWith(hostsWithEtcd, 'the verb mirror', (needed) => {
     await operator.run('restart --unit mirror')
   })
 
-  test('mirrored topics forbid a rollback, and the removal of the mirror', async () => {
+  test('mirrored topics forbid the removal of the mirror', async () => {
     const lives = await used.trial.invocations('mirror')
-    await expectRefusal('rollback', 'has no mirror, but these topics are mirrored: clicks, orders')
     const text = readFileSync(file())
     writeFileSync(file(), withoutMirror)
     await expectRefusal('apply', 'cluster.yaml lacks the key mirror').finally(() =>

@@ -1,24 +1,12 @@
-/** A queue on three hosts that began with release 0.5.0, which has no share groups. The tests build on each other. */
-import process from 'node:process'
-
-import { execa } from 'execa'
-
-import { alterConfigs } from '../../client/admin/configs.ts'
-import { listShareGroupOffsets } from '../../client/admin/share-groups.ts'
+/** A queue on three hosts. The tests build on each other. */
 import { Cluster } from '../../client/cluster.ts'
-import { allChecked } from '../../client/errors.ts'
 import { ShareConsumer } from '../../client/share/share-consumer.ts'
-import { unpackFormerRelease } from '../support/former-release.ts'
 import { describeWith } from '../support/requires.ts'
-import { tempFolder } from '../support/temp-folder.ts'
 import { hostsWithEtcd, useHosts } from '../support/use-hosts.ts'
 import { waitUntil } from '../support/wait-until.ts'
 
-const newPath = tempFolder()
-
 await describeWith(hostsWithEtcd, 'a queue on three hosts', (needed) => {
   const used = useHosts(needed, { bare: true, stock: true })
-  const former = newPath('former')
   let cluster: Cluster
 
   afterAll(() => cluster?.close())
@@ -46,13 +34,10 @@ await describeWith(hostsWithEtcd, 'a queue on three hosts', (needed) => {
     return jobs
   }
 
-  test('add-queue asks for an upgrade, and then works', async () => {
+  test('add-queue makes a queue, and apply changes it', async () => {
     used.trial.keys = { security: 'none', broker: { processes: 1 } }
-    unpackFormerRelease(former, '0.5.0')
-    await execa(process.execPath, used.trial.commandLineOf(former))
+    await run('apply')
     cluster = new Cluster({ bootstrap: used.trial.bootstrap })
-    expect(await run('add-queue jobs', [1])).toContain('npm run provision -- upgrade')
-    await run('upgrade')
     expect(await run('add-queue jobs --partitions 1')).toContain('changed queues in cluster.yaml')
     used.trial.keys = {
       ...used.trial.keys,
@@ -70,19 +55,9 @@ await describeWith(hostsWithEtcd, 'a queue on three hosts', (needed) => {
     )
   })
 
-  test('rollback needs --turn-off queues, and the earlier release takes jobs and changes of their topics', async () => {
-    const refusal = await run('rollback', [1])
-    expect(refusal).toContain('cannot run share groups (jobs)')
-    await run(/rollback --turn-off.*/.exec(refusal)![0])
+  test('after a restart, the queue goes on where it was', async () => {
     await used.client.write('jobs', 0, ['bad'])
-    const changes = [{ name: 'retention.ms', operation: 'set', value: '86400000' }] as const
-    allChecked(await alterConfigs(cluster, [{ type: 'topic', name: 'dlq.jobs', changes }]))
-    await run('restart --node 1')
-    await expect(listShareGroupOffsets(cluster, 'jobs')).rejects.toThrow('does not offer share groups')
-  })
-
-  test('after the next upgrade, the queue goes on where it was', async () => {
-    await run('upgrade')
+    await run('restart')
     await run('plan')
     expect(await take(2)).toEqual(['b', 'bad'])
     await waitUntil(

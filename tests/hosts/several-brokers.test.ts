@@ -193,11 +193,11 @@ if (isSoak) {
     })
   })
 
-  await describeWith(needs, 'several brokers on hosts of the first release', ([needed, kcat]) => {
+  await describeWith(needs, 'several brokers on hosts of the last release', ([needed, kcat]) => {
     const used = useHosts(needed, { bare: true, stock: true })
 
     test('set-brokers asks for the present release, and then completes a run that was killed', async () => {
-      used.trial.keys = {}
+      used.trial.keys = { security: 'none', broker: { processes: 1 } }
       const former = newPath('former-release')
       unpackFormerRelease(former)
       await execa(process.execPath, used.trial.commandLineOf(former))

@@ -1,5 +1,5 @@
 /**
- * Two people and a CI job work on a secure cluster that the release 1ca2807 made, while a client writes. They use the real command
+ * Two people and a CI job work on a secure cluster that the last release made, while a client writes. They use the real command
  * line, and the job runs the steps that docs/team.md prints. The tests build on each other.
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -8,7 +8,6 @@ import path from 'node:path'
 import { execa } from 'execa'
 import { parse, stringify } from 'yaml'
 
-import { BROKER_UNIT } from '../../provision/commands/host-layout.ts'
 import { unpackFormerRelease } from '../support/former-release.ts'
 import { commitAll, git } from '../support/git.ts'
 import { Ledger, type Login } from '../support/ledger.ts'
@@ -28,15 +27,9 @@ interface Ran {
 
 await describeWith(hostsWithEtcd, 'a team', (needed) => {
   const used = useHosts(needed, { bare: true, stock: true })
-  const [kit, first, second, origin, ann, bob, home] = [
-    'kit',
-    '5d4c42a',
-    '1ca2807',
-    'origin',
-    'ann',
-    'bob',
-    'home',
-  ].map(newPath) as [string, string, string, string, string, string, string]
+  const [kit, former, origin, ann, bob, home] = ['kit', 'former', 'origin', 'ann', 'bob', 'home'].map(
+    newPath,
+  ) as [string, string, string, string, string, string]
   let client: WireClient
   let ledger: Ledger
 
@@ -84,8 +77,7 @@ await describeWith(hostsWithEtcd, 'a team', (needed) => {
     for (const folder of [origin, home]) mkdirSync(folder)
     for (const name of CHECKOUT) cpSync(path.join(ROOT, name), path.join(kit, name), { recursive: true })
     await execa('ln', ['-s', path.join(ROOT, 'node_modules'), kit])
-    unpackFormerRelease(first)
-    unpackFormerRelease(second, '1ca2807')
+    unpackFormerRelease(former)
     git(origin, 'init', '--bare', '--initial-branch=main')
     git(origin, 'clone', origin, ann)
     const { hosts, machines } = used.trial
@@ -96,12 +88,11 @@ await describeWith(hostsWithEtcd, 'a team', (needed) => {
       quorum: { etcd: { file: needed[1].path } },
       accept: ['os', 'cores', 'memory'],
     }
-    writeFileSync(path.join(ann, 'first.yaml'), stringify(file))
     writeFileSync(path.join(ann, 'cluster.yaml'), stringify({ ...file, broker: { processes: 1 } }))
     const scripts = { provision: `${process.execPath} ${kit}/provision/main.ts` }
     writeFileSync(path.join(ann, 'package.json'), JSON.stringify({ scripts }))
     writeFileSync(path.join(ann, '.gitignore'), '.brokerkit/\n')
-    const { firstUser } = JSON.parse(await succeeds(withKit(second, 'apply --json'))) as { firstUser: Login }
+    const { firstUser } = JSON.parse(await succeeds(withKit(former, 'apply --json'))) as { firstUser: Login }
     push(ann)
     client = clientOf(used.trial.bootstrap, firstUser)
     await client.createTopic(TOPIC)
@@ -111,20 +102,6 @@ await describeWith(hostsWithEtcd, 'a team', (needed) => {
     expect(await succeeds(provision(ann, 'upgrade'))).toContain('All nodes use')
     await succeeds(provision(ann, 'apply'))
     expect(ledger.failures).toEqual([])
-  })
-
-  test('both earlier kits are refused before they change anything, also after a reboot', async () => {
-    const life = await used.trial.property(1, BROKER_UNIT, 'InvocationID')
-    await used.trial.onHost(1, 'systemd-run --quiet --on-active=1 systemctl reboot')
-    await used.trial.waitForNewLife(1, BROKER_UNIT, life)
-    const before = await used.trial.invocations(BROKER_UNIT)
-    for (const ran of [await withKit(first, 'apply --cluster first.yaml'), await withKit(second, 'upgrade')])
-      expect(ran).toMatchObject({
-        exitCode: 1,
-        all: expect.stringMatching(/node 1 .*a newer brokerkit manages this cluster/),
-      })
-    expect(await used.trial.invocations(BROKER_UNIT)).toEqual(before)
-    await client.waitForIsr(TOPIC, 3)
   })
 
   test("a stale checkout and the job do not undo a colleague's longer retention", async () => {
@@ -155,11 +132,8 @@ await describeWith(hostsWithEtcd, 'a team', (needed) => {
     expect(await succeeds(provision(ann, 'history'))).toMatch(/apply by ci .*\n.*hours: 720 → \(not set\)/)
   })
 
-  test('rollback goes back to 1ca2807, and the first kit still cannot open the cluster', async () => {
+  test('the job does not undo a rollback', async () => {
     await succeeds(provision(bob, 'rollback'))
-    expect((await withKit(first, 'apply --cluster first.yaml')).all).toContain(
-      'a newer brokerkit manages this cluster',
-    )
     expect(await job('apply')).toMatchObject({ exitCode: 1, all: expect.stringContaining('rollback by bob') })
     await ledger.stopWriting()
     expect(ledger.failures).toEqual([])

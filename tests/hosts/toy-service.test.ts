@@ -52,16 +52,6 @@ await describeWith(hostsWithEtcd, 'a new service', (needed) => {
     expect(await readiness()).toBe('3 of 3 ready')
   })
 
-  test('a rollback to a release without it removes its unit, and an upgrade brings it back', async () => {
-    expect(await run('rollback --turn-off toy')).toContain('the release on the hosts lacks the toy')
-    expect(await used.trial.property(1, 'toy', 'LoadState')).toBe('not-found')
-    expect(await run('doctor', [3])).toMatch(
-      /toy.service is not installed on\s+nodes 1, 2 and 3.*-- upgrade/s,
-    )
-    await run('upgrade')
-    expect(await readiness()).toBe('3 of 3 ready')
-  })
-
   test('a replaced node gets it', async () => {
     await used.trial.machines.replace(used.trial.host(3))
     await run('replace-node --node 3')

@@ -9,7 +9,7 @@ import type { Node } from '../../provision/hosts/node.ts'
 import { silentProgress } from '../../provision/operator/progress.ts'
 import type { Pending } from '../../provision/plan/difference.ts'
 import { render } from '../../provision/plan/render.ts'
-import { unitTemplates } from '../../provision/plan/unit-templates.ts'
+import { unitTemplates } from '../../provision/release/unit-templates.ts'
 import type { Host } from '../../provision/ssh/host.ts'
 import { lookAtDevice } from '../../provision/steps/device.ts'
 import { ENCRYPTION_PAGE, encryptionOf, lookForErasure } from '../../provision/steps/encryption.ts'
@@ -76,7 +76,7 @@ function onGuest(image: GuestImage): void {
 
   /** Installs the broker's unit with its real dependencies. In place of a broker, root notes each start in the log folder. */
   async function installBrokerUnit(): Promise<void> {
-    const [head] = (await unitTemplates())[BROKER_UNIT].split('[Service]')
+    const [head] = unitTemplates()[BROKER_UNIT].split('[Service]')
     const unit = render(BROKER_UNIT, head!, {
       nodeId: 1,
       cluster: 'guest',

@@ -9,8 +9,11 @@ import { lostIn, lostOutcomes, lostWords } from './offer/compare.ts'
 import { type Offer, offerOfThis } from './offer/offer.ts'
 import { FOLDER, RELEASES } from './stored/samples.ts'
 
-/** Intended differences, each with the reason why users lose nothing, or with the changelog's upgrade step. */
+/** The beginnings of intended differences, each with the reason why users lose nothing, or with the changelog's upgrade step. */
 const ON_PURPOSE: Readonly<Record<string, string>> = {
+  'verbs > rollback > options > --turn-off is missing':
+    'every release that a rollback reaches has all services',
+  'units: kit-guard.service is missing': 'hosts that have it keep it',
   'package > connect > types > SnapshotWish is missing':
     'it was another name of SnapshotRequest, which the manual never showed',
 }
@@ -26,5 +29,5 @@ test("today's release still offers everything that the last release offered", as
       lostOutcomes(outcomes, today.json[verb] ?? [], `${verb} --json`),
     ),
   ]
-  expect(lost.filter((line) => ON_PURPOSE[line.split(': ')[0]!] === undefined)).toEqual([])
+  expect(lost.filter((line) => !Object.keys(ON_PURPOSE).some((start) => line.startsWith(start)))).toEqual([])
 }, 300_000)

@@ -17,7 +17,10 @@ import {
 import { buildRelease } from '../../provision/release/release.ts'
 import { KEYS_FOLDER } from '../../provision/commands/topic-keys.ts'
 import { RecoveryKeys } from '../../provision/steps/recovery-keys.ts'
-import { ProvisioningTrial } from '../support/provisioning-trial.ts'
+import { isTooOld } from '../../provision/release/versions.ts'
+import { deathsAmong } from '../support/deaths.ts'
+import { versionOfRelease } from '../support/former-release.ts'
+import { CLUSTER_FILE, ProvisioningTrial } from '../support/provisioning-trial.ts'
 import { smallCheckout } from '../support/small-checkout.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { readingsOf } from './stored/cluster-files.ts'
@@ -26,19 +29,31 @@ import { FOLDER, openSample, openSecureSample, releasesWith } from './stored/sam
 import { secureHosts, VOLUME } from './stored/secure-hosts.ts'
 
 const newPath = tempFolder()
+const TODAY = { releaseId: 'release-of-today' }
+const KEEPING = { file: CLUSTER_FILE, edits: [] }
 
 /** Makes the hosts of an unpacked sample. */
-async function hostsIn(folder: string) {
+async function hostsIn(folder: string, release: string) {
   const authority = await Authority.load({ cluster: 'demo', folder: path.join(folder, '.brokerkit/demo') })
   const trial = new ProvisioningTrial(undefined, authority)
-  for (const machine of trial.machines)
+  const version = versionOfRelease(release)
+  /** The releases of the brokers that ran whenever a broker started. */
+  const together = new Set<string>()
+  for (const machine of trial.machines) {
     becomeMachine(machine, readFileSync(path.join(folder, `node-${machine.id}.json`), 'utf8'), trial.fate)
+    // Releases before 0.5 do not state their version.
+    for (const id of machine.releases) machine.putVersion(id, version === release ? version : undefined)
+    machine.onBrokerStart = () => {
+      const running = trial.machines.filter((one) => one === machine || one.processes.has(BROKER_UNIT))
+      together.add([...new Set(running.map(({ current }) => current!))].toSorted().join())
+    }
+  }
   /** The texts of the files that match, by host. */
   const texts = (isMeant: (file: string) => boolean): string[][] =>
     trial.machines.map(({ entries }) =>
       [...entries].flatMap(([file, { text }]) => (isMeant(file) ? [text] : [])),
     )
-  return { trial, texts }
+  return { trial, texts, together, isOld: isTooOld(version) }
 }
 
 describe.each(releasesWith('hosts'))('the files of release %s', (release) => {
@@ -48,8 +63,8 @@ describe.each(releasesWith('hosts'))('the files of release %s', (release) => {
     openSample(release, 'hosts', folder)
   })
 
-  test('apply upgrades the hosts once and keeps their certificates, and rollback restores the release', async () => {
-    const { trial, texts } = await hostsIn(folder)
+  test('upgrade keeps the certificates, and only the last release rolls to it and back', async () => {
+    const { trial, texts, together, isOld } = await hostsIn(folder, release)
     const certificates = (): string[][] => texts((file) => file.startsWith(CERTIFICATES_FOLDER))
     const startedWith = (): string[][] => texts((file) => STARTED_WITH.includes(file))
     const audit = (): string[] => texts((file) => file === AUDIT_LOG).flat()
@@ -57,15 +72,29 @@ describe.each(releasesWith('hosts'))('the files of release %s', (release) => {
     for (const [settings] of texts((file) => file === CONFIG_FILES[BROKER_UNIT]))
       expect(loadConfig(settings!).warnings).toEqual([])
 
-    const wanted = { releaseId: 'release-of-today' }
-    const { changes } = await trial.apply(wanted)
-    expect(changes).not.toEqual([])
-    expect(await trial.apply(wanted)).toMatchObject({ changes: [], deeds: [] })
+    await trial.upgrade(TODAY, KEEPING)
+    expect(together.has('release-2,release-of-today')).toBe(!isOld)
+    expect(await trial.apply(TODAY)).toMatchObject({ deeds: [] })
+    expect(await trial.apply(TODAY)).toMatchObject({ changes: [], deeds: [] })
     expect(certificates()).toEqual(before.certificates)
     expect(audit().map((text, index) => text.startsWith(before.audit[index]!))).toEqual([true, true, true])
 
+    if (isOld) return expect(trial.rollBack()).rejects.toThrow('is too old for this brokerkit')
     expect(await trial.rollBack()).toMatchObject({ release: 'release-2' })
     expect(startedWith()).toEqual(before.startedWith)
+  })
+
+  test('an upgrade that dies is completed by the next one, and no broker starts beside one that is too old', async () => {
+    const whole = await hostsIn(folder, release)
+    await whole.trial.upgrade(TODAY, KEEPING)
+    for (const command of deathsAmong(whole.trial.fate.commands)) {
+      const { trial, together } = await hostsIn(folder, release)
+      await trial.die(command, () => trial.upgrade(TODAY, KEEPING))
+      await trial.upgrade(TODAY, KEEPING)
+      expect({ command, state: trial.rest() }).toEqual({ command, state: whole.trial.rest() })
+      if (whole.isOld)
+        expect({ command, together }).toEqual({ command, together: new Set([TODAY.releaseId]) })
+    }
   })
 
   test('a new release is built beside the earlier ones, which stay', async () => {
@@ -99,10 +128,10 @@ describe.each(releasesWith('secure-hosts'))('the secure hosts of release %s', (r
     openSecureSample(release, 'hosts', folder)
   })
 
-  test('apply keeps their certificates, master keys, security and extra brokers, and rollback restores the release', async () => {
-    const { trial, texts } = await hostsIn(folder)
-    const apply = async () =>
-      trial.apply({}, false, await secureHosts(trial, await clusterFile(), 'release-of-today'))
+  test('upgrade keeps their certificates, master keys, security and extra brokers', async () => {
+    const { trial, texts } = await hostsIn(folder, release)
+    const hosts = await secureHosts(trial, await clusterFile(), TODAY.releaseId)
+    const apply = () => trial.apply({}, false, hosts)
     const state = () => ({
       certificates: texts((file) => file.startsWith(CERTIFICATES_FOLDER)),
       masterKeys: texts((file) => file === `${KEYS_FOLDER}/main.key`).flat(),
@@ -117,7 +146,8 @@ describe.each(releasesWith('secure-hosts'))('the secure hosts of release %s', (r
       'delegation.token.secret.key': expect.any(String),
     })
 
-    expect((await apply()).changes).not.toEqual([])
+    expect((await trial.upgrade({}, KEEPING, hosts)).changes).not.toEqual([])
+    expect(await apply()).toMatchObject({ deeds: [] })
     expect(await apply()).toMatchObject({ changes: [], deeds: [] })
     expect(state()).toMatchObject(before)
   })

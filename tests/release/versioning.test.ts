@@ -56,7 +56,14 @@ describe('the upgrade notes', () => {
 
   test.each(['\n', '\r\n'])('are those after the oldest node, in their order (line end %j)', (end) => {
     const notes = upgradeNotes(changelog.replaceAll('\n', end), '0.8.0', '0.11.0-dev')
-    expect(upgradeNotesLines({ versionsBefore: ['0.8.0', '0.9.0'], version: '0.11.0-dev', notes })).toEqual([
+    expect(
+      upgradeNotesLines({
+        versionsBefore: ['0.8.0', '0.9.0'],
+        version: '0.11.0-dev',
+        notes,
+        stopsBrokers: false,
+      }),
+    ).toEqual([
       'The nodes have version 0.8.0 and 0.9.0. This brokerkit is version 0.11.0-dev.',
       '',
       'Before you upgrade to 0.9.0:',

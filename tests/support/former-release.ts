@@ -4,7 +4,7 @@
  * Brotli. `npm run release` adds an archive for each new version.
  */
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 
@@ -32,10 +32,17 @@ export function versionOfRelease(release: string): string {
  * Creates `folder` and unpacks the release into it. The release runs with the packages of this checkout, and
  * builds releases from them.
  */
-export function unpackFormerRelease(folder: string, release = RELEASES[0]!): void {
+export function unpackFormerRelease(folder: string, release = LAST_RELEASE): void {
   const archive = readFileSync(path.join(FIXTURES, `checkout-${release}.tar.br`))
   mkdirSync(folder)
   execFileSync('tar', ['-x', '-C', folder], { input: brotliDecompressSync(archive) })
   symlinkSync(path.join(FIXTURES, '../../node_modules'), path.join(folder, 'node_modules'))
   copyFileSync(path.join(FIXTURES, '../../package-lock.json'), path.join(folder, 'package-lock.json'))
+}
+
+/** Unpacks the last release under the version 0.5.0, as a stand-in for one that is too old for a rolling upgrade. */
+export function unpackTooOldRelease(folder: string): void {
+  unpackFormerRelease(folder)
+  const manifest = path.join(folder, 'package.json')
+  writeFileSync(manifest, readFileSync(manifest, 'utf8').replace(`"${LAST_RELEASE}"`, '"0.5.0"'))
 }

@@ -28,13 +28,7 @@ import { lookAtEtcds } from '../../provision/commands/etcd.ts'
 import * as files from '../../provision/commands/files.ts'
 import { askLastWords } from '../../provision/commands/last-words.ts'
 import { lookAtKernel, setKernelValue } from '../../provision/commands/kernel.ts'
-import {
-  keysOfRelease,
-  planProgram,
-  releaseProgram,
-  runProgram,
-  tool,
-} from '../../provision/commands/on-host.ts'
+import { keysOfRelease, releaseProgram, runProgram, tool } from '../../provision/commands/on-host.ts'
 import * as releases from '../../provision/commands/release.ts'
 import { commandLine, type Command } from '../../provision/commands/shell.ts'
 import { readDataKeys, readMasterKeys } from '../../provision/commands/topic-keys.ts'
@@ -57,7 +51,7 @@ import { encodedBroker } from './fake-brokers.ts'
 import { aclKey, encodeAcls, encodeCredential, userKey } from '../../broker/metadata/security-keys.ts'
 import type { Acl } from '../../common/protocol/acl-codes.ts'
 import { credentialFrom } from '../../common/security/scram.ts'
-import { askHealth, restartCompanion } from '../../provision/commands/companion.ts'
+import { askHealth, restartCompanion, switchCompanion } from '../../provision/commands/companion.ts'
 import { removePath, removeUnit } from '../../provision/commands/removal.ts'
 import type { AdminRequest, SaltedPassword } from '../../provision/on-host/users.ts'
 import { ANONYMOUS_ACLS } from '../../provision/plan/security.ts'
@@ -258,9 +252,9 @@ export class MachineInMemory implements Host {
       return { stdout: '', stderr: 'no such program', exitCode: 127 }
     if (same(command, files.readFile('')) && this.#textOf(valuesOf(command)[0]!) === undefined)
       return { stdout: '', stderr: 'No such file or directory', exitCode: 1 }
-    if (starts(command, planProgram(HOME, USER, ''))) {
+    if (command.argv.at(-1)!.endsWith('/plan-program.ts')) {
       const answer = this.#fate.plans?.(JSON.parse(input) as ClusterSettings)
-      return { stdout: JSON.stringify(answer) ?? '', stderr: '', exitCode: answer === undefined ? 3 : 0 }
+      return { stdout: JSON.stringify(answer) ?? '', stderr: '', exitCode: answer === undefined ? 1 : 0 }
     }
     const look = this.#look(command)
     if (look !== undefined) return { stdout: look, stderr: '', exitCode: 0 }
@@ -269,6 +263,17 @@ export class MachineInMemory implements Host {
     if (!this.#fate.sends()) throw new HostError(`${this.name}: the connection was lost`)
     const answer = change()
     return { stdout: JSON.stringify(answer ?? { ok: true }), stderr: '', exitCode: 0 }
+  }
+
+  /** A release in memory has no files, and so no known version, until a test gives it one. */
+  putVersion(release: string, version: string | undefined): void {
+    const text = JSON.stringify({ version })
+    this.entries.set(`${HOME}/releases/${release}/package.json`, {
+      kind: 'file',
+      text,
+      owner: 'root:root',
+      mode: '644',
+    })
   }
 
   hold(): Promise<Held> {
@@ -363,6 +368,7 @@ export class MachineInMemory implements Host {
       [units.startTimer(''), () => this.#startTimer(command.argv.at(-1)!)],
       [units.restartUnit(''), () => this.#start(unit)],
       [units.stopUnit(''), () => this.processes.delete(command.argv.at(-1)!)],
+      [switchCompanion(CONSOLE, 'stop'), () => this.processes.delete(second)],
       [restartCompanion(CONSOLE), () => this.#startCompanion(first)],
       [askHealth(0, 0), () => {}],
       [removeUnit('', ''), () => void (this.enabled.delete(first), this.entries.delete(second))],
@@ -420,7 +426,7 @@ export class MachineInMemory implements Host {
   #textOf(path: string): string | undefined {
     const [, id, name] = /\/used\/([^/]+)\/(.+)$/.exec(path) ?? []
     const kept = [...(this.kept.get(id ?? '') ?? [])].find(([place]) => place.endsWith(`/${name}`))
-    return (kept?.[1] ?? this.entries.get(path))?.text
+    return (kept?.[1] ?? this.entries.get(path.replace('/current/', `/releases/${this.current}/`)))?.text
   }
 
   #lookAtCertificates(paths: readonly string[]): string {

@@ -1,7 +1,4 @@
 /** Provisions three machines in memory. Tests choose the input of a run, and examine what it leaves. */
-import { readFileSync } from 'node:fs'
-import path from 'node:path'
-
 import { carryOut, lookAtAll, type Applied } from '../../provision/apply/apply.ts'
 import type { SettingChange } from '../../provision/cluster-file/edit.ts'
 import type { Authority } from '../../provision/certificates/authority.ts'
@@ -13,8 +10,9 @@ import { inventoryFromClusterFile, type Inventory } from '../../provision/cluste
 import { withUsableEtcd } from '../../provision/steps/kept-etcd.ts'
 import { lookAtCluster } from '../../provision/apply/look.ts'
 import { fulfil as moveTo, moveOf, type MovedNode } from '../../provision/membership/set-address.ts'
-import { BROKER_UNIT, QUORUM_UNIT } from '../../provision/commands/host-layout.ts'
 import { planNode, type ClusterSettings } from '../../provision/plan/plan.ts'
+import { unitTemplates } from '../../provision/release/unit-templates.ts'
+import { oldNodesOf } from '../../provision/steps/old-release.ts'
 import { silentProgress } from '../../provision/operator/progress.ts'
 import { ProvisionError } from '../../provision/operator/provision-error.ts'
 import type { BuiltRelease } from '../../provision/release/release.ts'
@@ -24,7 +22,7 @@ import { desiredConsole } from '../../provision/plan/console.ts'
 import type { WantedConsoles } from '../../provision/steps/console.ts'
 import type { ReleasedHost } from '../../provision/steps/services.ts'
 import { fulfil, requestOf, type SetResult } from '../../provision/apply/set.ts'
-import { upgradeTo, type Keeping, type UpgradeResult } from '../../provision/apply/upgrade.ts'
+import { upgradeTo, withStop, type Keeping, type UpgradeResult } from '../../provision/apply/upgrade.ts'
 import type { WantedWorkers } from '../../provision/steps/workers.ts'
 import { ManualClock } from './manual-clock.ts'
 import { issuingOnce } from './issuing-once.ts'
@@ -32,9 +30,7 @@ import { Fate, MachineInMemory } from './machine-in-memory.ts'
 import { tempFolder } from './temp-folder.ts'
 import type { Wanted as WantedCompanion } from '../../provision/steps/companions/installer.ts'
 
-const ROOT = path.resolve(import.meta.dirname, '../..')
-const template = (unit: string): string => readFileSync(path.join(ROOT, 'systemd', unit), 'utf8')
-const TEMPLATES = { [QUORUM_UNIT]: template(QUORUM_UNIT), [BROKER_UNIT]: template(BROKER_UNIT) }
+const TEMPLATES = unitTemplates()
 export const NODES = [1, 2, 3].map(placeOf)
 export const CLUSTER_FILE = parseClusterFile(
   JSON.stringify({ name: 'demo', nodes: NODES }),
@@ -197,9 +193,10 @@ export class ProvisioningTrial {
   }
 
   /** `keeping`: an existing cluster.yaml that keeps hosts to a release. */
-  async upgrade(wanted: Wanted, keeping?: Keeping): Promise<UpgradeResult> {
-    const [hosts, options] = [this.hosts(wanted), this.options()]
-    return upgradeTo(hosts, await lookAtAll(hosts, CLUSTER_FILE, options), options, keeping)
+  async upgrade(wanted: Wanted, keeping?: Keeping, hosts = this.hosts(wanted)): Promise<UpgradeResult> {
+    const options = this.options()
+    const [old, look] = await Promise.all([oldNodesOf(hosts), lookAtAll(hosts, CLUSTER_FILE, options)])
+    return upgradeTo(hosts, old.length > 0 ? withStop(hosts, look) : look, options, keeping)
   }
 
   /** Changes settings in an existing cluster.yaml, and on the hosts that were provisioned with it. */

@@ -48,8 +48,8 @@ export function useLocalCluster(kit = () => ROOT): LocalCommand {
     return stdout
   }
   afterAll(async () => {
-    // The store may be gone by now. Earlier kits do not wait for it, and lack the option.
-    await run(`destroy --yes${kit() === ROOT ? ' --accept-loss' : ''}`)
+    // The store may be gone by now.
+    await run('destroy --yes --accept-loss')
     rmSync(root, { recursive: true })
   }, 120_000)
   return { folder, usersFile: path.join(folder, 'users.yaml'), attempt, run }

@@ -30,14 +30,14 @@ export interface Port {
 }
 
 interface Description<Desired, Name, Part extends string> {
-  /** Names the unit, the Unix and Kafka users, the folders, the log, the folder of its sources, and the release's feature. */
+  /** Names the unit, the Unix and Kafka users, the folders, the log, and the folder of its sources. */
   readonly name: Name
   /** For sentences: "the worker". */
   readonly title: string
   /** Completes "… may not work". */
   readonly atStake: string
-  /** A source that every release with this service has. The local cluster runs it with the path of the settings. */
-  readonly program: string
+  /** The source that the local cluster runs with the path of the settings. A unit gets it as `{{program}}`. */
+  readonly program?: string
   readonly settingsFile: string
   /** Only for a service that can have TLS. */
   readonly certificateFile?: string

@@ -35,7 +35,7 @@ export interface Top {
   /** In base64. */
   readonly metadata?: string | undefined
   readonly secrets?: string | undefined
-  /** The first release with a bucket does not set this. It lacks restore points, and the jobs that came with them. */
+  /** The kit of 0.6 reads it. */
   readonly knowsPoints?: true
 }
 

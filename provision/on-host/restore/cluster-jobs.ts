@@ -41,8 +41,8 @@ export interface LiveBroker extends PlaceableBroker {
 export interface LiveCluster {
   readonly clusterId: string
   readonly brokers: readonly LiveBroker[]
-  /** The settings of all brokers in the quorum. An earlier release does not report them. */
-  readonly overrides?: Readonly<Record<string, string>>
+  /** The settings of all brokers in the quorum. */
+  readonly overrides: Readonly<Record<string, string>>
   /** A topic whose metadata cannot be read has no id. */
   readonly topics: readonly { readonly name: string; readonly id?: string }[]
 }

@@ -86,10 +86,10 @@ interface Ends {
 async function awaitAll(site: Site): Promise<string[]> {
   const { ask } = site
   const ends = await ask('readEnds', {})
-  const before = (await ask('readTop', {})).knowsPoints && (await ask('findPoint', { atMs: 0 }))
+  const before = await ask('findPoint', { atMs: 0 })
   const lacks = await awaitUploads(site, ends)
-  if (lacks.length > 0 || before === undefined || ends.topics.length === 0) return lacks
-  // Brokers of an earlier release may still run. They write neither editions nor points.
+  if (lacks.length > 0 || ends.topics.length === 0) return lacks
+  // No point can name a manifest without an edition, as 0.3 stored them.
   const stored = await ask('survey', { topicIds: ends.topics.map(({ id }) => id), depth: 'manifests' })
   const takesPoints = stored.every(({ partitions }) =>
     partitions.every(({ edition }) => edition !== undefined),

@@ -114,14 +114,10 @@ async function tryHere(
       failures.push(error.message)
     }
   }
-  await attempt(() => refuseOldPoint(backup.moment ?? {}, topics))
+  await attempt(() => refuseOldPoint(backup.moment, topics))
   const nodes = await onAllNodes(site, ({ ask }) => ask('readNode', {}))
   const keys = keysOfTopics(topics)
-  if (
-    backup.moment === undefined ||
-    site.isPartial === true ||
-    nodes.some(({ clusterId }) => clusterId === undefined)
-  ) {
+  if (site.isPartial === true || nodes.some(({ clusterId }) => clusterId === undefined)) {
     const why =
       "disk space and settings were not checked. That needs all of the cluster's machines, with this release"
     return { failures, remarks: [why, ...unaskedRemarks(keys)] }

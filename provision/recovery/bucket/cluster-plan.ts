@@ -54,7 +54,7 @@ export interface BackupFindings extends Findings {
 
 /** `own` has the secrets that the operator has besides those in the bucket. */
 export function planCluster(backup: OpenedBackup, own: Secrets = new Map()): ClusterPlan {
-  const { snapshot, shared, stored, moment = {}, without = [] } = backup
+  const { snapshot, shared, stored, moment, without = [] } = backup
   const known = knownFrom(snapshot)
   const takenMs = snapshot === undefined ? 0 : Date.parse(snapshot.takenAt)
   const ofSnapshot = snapshot?.brokerSettings && onlyInherited(snapshot.brokerSettings)
@@ -149,7 +149,7 @@ function topicsAt(
   { moment }: OpenedBackup,
   latest: (id: string) => PlannedTopic | undefined,
 ): PlannedTopic[] {
-  const { topics, inherited } = moment!.point!
+  const { topics, inherited } = moment.point!
   return topics
     .filter(({ name }) => !isLeftOut(name))
     .map(({ id, name, configs, positions }) => {
@@ -209,7 +209,7 @@ function lackingKeys(topic: PlannedTopic, copies: readonly Secrets[]): string[] 
 }
 
 export function findingsOf(
-  { snapshot, stored, moment = {} }: OpenedBackup,
+  { snapshot, stored, moment }: OpenedBackup,
   { topics, losses, remarks }: ClusterPlan,
 ): BackupFindings {
   const writtenMs = stored.reduce(

@@ -17,7 +17,6 @@ import {
   momentFindings,
   momentRemarks,
   type MomentRequest,
-  refuseEarlierRelease,
   requestPoint,
 } from './moment.ts'
 import {
@@ -64,7 +63,6 @@ export async function copyTopics(site: Site, request: CopyRequest, consent: Cons
   const { ask, progress, clock } = site
   const [sources, names] = namesIn(request)
   const top = await ask('readTop', {})
-  refuseEarlierRelease(top, 'copies of topics')
   const cluster = await ask('readCluster', {})
   refuseTakenNames(names, cluster)
   const [moment, originals, stored] = await progress.step('read', () => read(site, sources, request))

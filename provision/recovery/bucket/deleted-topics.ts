@@ -8,7 +8,7 @@ import { isLeftOut, type PlannedTopic } from './planned-topic.ts'
 import { offsetsIn, paragraphs, section, summaryOf, topicsTable } from './report.ts'
 import { type Consent, onAllNodes, type Site } from './site.ts'
 import type { Top } from '../../on-host/restore/bucket-jobs.ts'
-import { isoOf, refuseEarlierRelease } from './moment.ts'
+import { isoOf } from './moment.ts'
 import { isInternalTopic } from '../../../broker/metadata/topic-names.ts'
 
 const USUAL_REPLICAS = 3
@@ -140,7 +140,6 @@ function pointsText(points: Points): string {
 
 /** For the backup of another cluster. */
 export async function listAll(site: Site): Promise<Outcome> {
-  refuseEarlierRelease(await site.ask('readTop', {}), '--source')
   const stored = await site.ask('survey', { depth: 'manifests' })
   const topics = stored
     .filter(({ name }) => !isLeftOut(name))
@@ -153,9 +152,9 @@ export async function listAll(site: Site): Promise<Outcome> {
 }
 
 export async function listDeleted(site: Site): Promise<Outcome> {
-  const { deleted, stored, top } = await readHoldings(site)
+  const { deleted, stored } = await readHoldings(site)
   const [topics, setAside] = [deleted.map(summaryOf), setAsideIn(stored)]
-  const points = top.knowsPoints ? await pointsOf(site) : null
+  const points = await pointsOf(site)
   const text = paragraphs(
     topics.length === 0
       ? 'The bucket has no deleted topic.'

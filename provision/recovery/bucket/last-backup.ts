@@ -5,7 +5,6 @@ import { ProvisionError } from '../../operator/provision-error.ts'
 import { storageTopicsOf } from '../../plan/connect-rights.ts'
 import { CONNECT_USER } from '../../cluster-file/connectors.ts'
 import { catchUp } from './catch-up.ts'
-import { refuseEarlierRelease } from './moment.ts'
 import { paragraphs, section } from './report.ts'
 import { onAllNodes, type Site } from './site.ts'
 
@@ -25,7 +24,6 @@ export async function finishBackup(site: Site): Promise<boolean> {
       isRunning = (await ask('readEnds', {}).catch(() => undefined)) !== undefined
       if (isRunning) return (await catchUp(site)).lacks
       const top = await ask('readTop', {})
-      refuseEarlierRelease(top, 'how to compare a stopped cluster with its backup')
       if (top.owner !== undefined && !nodes.some(({ clusterId }) => clusterId === top.owner?.clusterId))
         return [`it belongs to the cluster ${top.owner.clusterId}`]
       return lacksOnDisks(site, [])
@@ -46,12 +44,11 @@ export async function checkStopped(site: Site): Promise<string[]> {
   // Groups and workers write their state as they stop.
   const ofState = stored.flatMap(({ name = '' }) => (isInternalTopic(name) ? name : []))
   const without = [...withoutBackup, ...ofState, ...Object.values(storageTopicsOf(CONNECT_USER))]
-  if ((await site.ask('readTop', {})).knowsPoints === true)
-    await refuseLacks(
-      site,
-      'Clients wrote until the brokers stopped. Stop these clients, start the cluster, and run destroy again.',
-      () => lacksOnDisks(site, without),
-    )
+  await refuseLacks(
+    site,
+    'Clients wrote until the brokers stopped. Stop these clients, start the cluster, and run destroy again.',
+    () => lacksOnDisks(site, without),
+  )
   return withoutBackup
 }
 

@@ -27,5 +27,5 @@ export function placedIn(site: Site, cluster: LiveCluster, topic: PlannedTopic):
 
 /** The settings in effect on each node. */
 export function settingsIn(site: Site, cluster: LiveCluster): Settings[] {
-  return (site.settings ?? [undefined]).map((file) => merged([file, mapOf(cluster.overrides ?? {})]))
+  return (site.settings ?? [undefined]).map((file) => merged([file, mapOf(cluster.overrides)]))
 }

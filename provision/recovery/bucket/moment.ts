@@ -22,14 +22,6 @@ export interface MomentFindings {
 export const isoOf = (ms: number): string => new Date(ms).toISOString()
 export const usualAgeMs = (intervalMs: number): number => 2 * intervalMs + SLACK_MS
 
-/** The jobs run in the hosts' release. Throws ProvisionError if that one lacks what `what` needs. */
-export function refuseEarlierRelease({ knowsPoints }: Top, what: string): void {
-  if (knowsPoints !== true)
-    throw new ProvisionError(
-      `the hosts' release does not know ${what}. Nothing was changed. First: npm run provision -- upgrade`,
-    )
-}
-
 /** Throws ProvisionError if the bucket does not reach back to `atMs`. */
 export async function chooseMoment(
   { ask, url }: Site,

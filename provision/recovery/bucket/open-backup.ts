@@ -13,7 +13,7 @@ import { openSealed } from '../../secrets/secrets-file.ts'
 import { refuseLaterRelease } from './planned-topic.ts'
 import type { Site } from './site.ts'
 import type { Moment } from '../../../broker/bucket/restore/moment.ts'
-import { chooseMoment, type MomentRequest, refuseEarlierRelease } from './moment.ts'
+import { chooseMoment, type MomentRequest } from './moment.ts'
 
 export interface SharedSecrets {
   readonly team: Team
@@ -27,8 +27,7 @@ export interface OpenedBackup {
   readonly shared: SharedSecrets | undefined
   /** As they were at `moment`. */
   readonly stored: readonly StoredTopic[]
-  /** Undefined if the hosts' release knows no restore points. */
-  readonly moment?: Moment | undefined
+  readonly moment: Moment
   /** The names of the topics that stay in the bucket. */
   readonly without?: readonly string[] | undefined
 }
@@ -40,8 +39,7 @@ export function openBackup(site: Site, request: MomentRequest = {}): Promise<Ope
     const top = await ask('readTop', {})
     const keys = await ownKeys()
     const [shared, snapshot] = [await openSecrets(top, keys), await openMetadata(top, keys)]
-    if (request.atMs !== undefined) refuseEarlierRelease(top, '--at')
-    const moment = top.knowsPoints && { ...(await chooseMoment(site, request)), withLaterSchemas: true }
+    const moment = { ...(await chooseMoment(site, request)), withLaterSchemas: true }
     const stored = await ask('survey', { depth: 'listing', moment })
     if (top.metadata === undefined && stored.length === 0)
       throw new ProvisionError(

@@ -236,11 +236,9 @@ async function fill(
     nodes.flatMap(({ brokers }) => brokers),
   )
   const { moment } = backup
-  if (moment !== undefined) {
-    const topicIds = planned.map(({ id }) => id)
-    await site.progress.step('point', () => site.ask('rewind', { clusterId, topicIds, moment }))
-    planned = await surveyed(site, planned, topicIds, 'listing')
-  }
+  const topicIds = planned.map(({ id }) => id)
+  await site.progress.step('point', () => site.ask('rewind', { clusterId, topicIds, moment }))
+  planned = await surveyed(site, planned, topicIds, 'listing')
   const { topics, losses, ...corrections } = await stage(site, planned, { clusterId, acceptLoss })
   const safe = safeCluster(site, backup, topics, consent)
   if (safe.added.size > 0) await site.addSettings?.(safe.added)
@@ -251,7 +249,7 @@ async function fill(
     ...corrections,
     ...(moment && { ...momentFindings(moment, plan.topics), dataKeys: keysOfTopics(topics) }),
   }
-  if (moment?.atMs !== undefined)
+  if (moment.atMs !== undefined)
     await site.ask('unmark', {
       topicIds: topics.flatMap(({ id, stored }) => (stored.deletedMs === undefined ? [] : id)),
     })

@@ -44,7 +44,6 @@ import {
   momentFindings,
   momentRemarks,
   type MomentRequest,
-  refuseEarlierRelease,
   requestPoint,
 } from './moment.ts'
 import type { GroupOffset } from '../../../broker/bucket/deletions.ts'
@@ -74,7 +73,6 @@ export async function restoreTopic(site: Site, request: RestoreRequest, consent:
   checkName(name)
   const holdings = await readHoldings(site)
   const { cluster, stored, top } = holdings
-  if (isPast) refuseEarlierRelease(top, '--at')
   const presentId = cluster.topics.find((topic) => topic.name === name)?.id
   const unfinished = stored.find(
     (each) =>
@@ -135,9 +133,9 @@ export async function restoreTopic(site: Site, request: RestoreRequest, consent:
       safe.topic,
       cluster,
       { ...request, ...consent },
-      top.knowsPoints && moment,
+      moment,
     )
-    const unreadable = top.knowsPoints ? await site.ask('tryKeys', { topics: keysOfTopics(topics) }) : []
+    const unreadable = await site.ask('tryKeys', { topics: keysOfTopics(topics) })
     const all = [...misfitsOf(topic), ...losses]
     const outcome = await finish(site, { ...found, topics: topics.map(summaryOf), losses: all }, aborted, {
       offsets,
@@ -261,12 +259,12 @@ async function bringBack(
   topic: PlacedTopic,
   { clusterId }: LiveCluster,
   request: RestoreRequest & Consent,
-  moment: Moment | undefined,
+  moment: Moment,
 ): Promise<Staged> {
   const { ask, progress } = site
   const { name, id: topicId } = topic
   await progress.step('take', () => ask('take', { clusterId, topicId }))
-  if (moment !== undefined) await ask('rewind', { clusterId, topicIds: [topicId], moment })
+  await ask('rewind', { clusterId, topicIds: [topicId], moment })
   const losses: string[] = []
   const ids = new Set(topic.assignment.flat())
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {

@@ -151,7 +151,7 @@ function expiryRemarks(
   brokers: readonly Settings[],
   nowMs: number,
 ): string[] {
-  const ageMs = nowMs - (moment?.point?.takenMs ?? (snapshot ? Date.parse(snapshot.takenAt) : nowMs))
+  const ageMs = nowMs - (moment.point?.takenMs ?? (snapshot ? Date.parse(snapshot.takenAt) : nowMs))
   const keptMs = 60_000 * Math.min(...brokers.map((one) => configOf(one).get('offsets.retention.minutes')))
   if (ageMs < keptMs / 2) return []
   return [

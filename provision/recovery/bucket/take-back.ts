@@ -2,14 +2,12 @@
 import { EXIT_CODES, type Outcome } from '../../operator/outcome.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
 import { catchUp, caughtUpText } from './catch-up.ts'
-import { refuseEarlierRelease } from './moment.ts'
 import { type ClusterConsent, refuseRunning } from './restore-cluster.ts'
 import type { Site } from './site.ts'
 
 export async function takeBack(site: Site, consent: ClusterConsent): Promise<Outcome> {
   const { ask, progress, url } = site
   const top = await ask('readTop', {})
-  refuseEarlierRelease(top, '--take-back')
   const { clusterId, topics } = await ask('readCluster', {})
   const { owner = { clusterId, isRestoring: false } } = top
   const isTaken = owner.clusterId !== clusterId

@@ -1,7 +1,4 @@
 /** Reads a companion on one host, and compares its files, certificate and unit with its description. */
-import { readFileSync } from 'node:fs'
-import path from 'node:path'
-
 import { portableProgram } from '../../../common/runtime/as-typed.ts'
 import type { Companion } from '../../cluster-file/companions/companion.ts'
 import { secretPartsOf } from '../../cluster-file/companions/list.ts'
@@ -14,6 +11,7 @@ import { clientSettingsOf } from '../../plan/console.ts'
 import type { Pending } from '../../plan/difference.ts'
 import { plannedMode } from '../../plan/plan.ts'
 import { render } from '../../plan/render.ts'
+import { unitTemplate } from '../../release/unit-templates.ts'
 import { passwordOf, secretsText } from '../../secrets/service-secrets.ts'
 import { serviceLogin } from '../../users/service-users.ts'
 import {
@@ -40,7 +38,6 @@ import type { CompanionFile, HostPlace, Installer, Wanted } from './installer.ts
 
 type HostFile = WantedFile & { readonly shownAs?: string | undefined }
 
-const TEMPLATES = path.resolve(import.meta.dirname, '../../../systemd')
 const OPEN_FOLDER = { ...PUBLIC, mode: '0755' }
 const READY_WITHIN_S = 60
 
@@ -170,7 +167,6 @@ function placeOf(
   }
 }
 
-/** The digest depends on the order of these files and of their fields. Another order restarts the workers of earlier kits. */
 function hostFiles(companion: Companion, own: readonly CompanionFile[], { secrets }: HostPlace): HostFile[] {
   const files = own.map(({ name, text, isSecret, shownAs }) => ({
     path: `${companion.folder}/${name}`,
@@ -215,19 +211,20 @@ function unitOf(
   hasTls: boolean,
 ): { digest: string; unit: HostFile } {
   const { companion } = installer
-  const template = readFileSync(path.join(TEMPLATES, companion.unit), 'utf8')
+  const template = unitTemplate(companion.unit)
   const memoryMiB = companion.memoryMiB(desired)
+  const files = hostFiles(companion, own, place).map(({ path, text }) => `${path}\0${text}`)
   // The secrets have a random key, so the digest gives none of them away.
-  const digest = sha256Of(
-    installer.digested?.(place.releaseId!, template, own) ??
-      JSON.stringify([place.releaseId, template, memoryMiB, hostFiles(companion, own, place)]),
-  ).slice(0, 16)
+  const digest = sha256Of(JSON.stringify([place.releaseId, template, memoryMiB, files.toSorted()])).slice(
+    0,
+    16,
+  )
   const settings = own.find(({ name }) => name === companion.settingsFile)!
   const secret = [...new Set([settings, ...own])].filter(({ isSecret }) => isSecret).map(({ name }) => name)
   const fields = Object.entries({
     cluster: place.cluster,
     home: HOME,
-    program: companion.program,
+    program: companion.program!,
     settings: place.pathOf(settings),
     startedBy: startedBy(place.found, digest),
   }).filter(([field]) => template.includes(`{{${field}}}`))

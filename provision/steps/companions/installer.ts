@@ -58,8 +58,6 @@ export interface Scene<Own extends Wanted> {
   /** The desired state of the last `apply`. */
   readonly kept: Own['desired'] | undefined
   readonly hosts: readonly CompanionHost[]
-  /** The hosts whose release has the companion. */
-  readonly able: readonly CompanionHost[]
   readonly secrets: KeptSecrets
   readonly isSecure: boolean
   readonly image: MetadataImage | undefined
@@ -103,8 +101,6 @@ export interface Installer<Own extends Wanted = Wanted> {
   ):
     | { readonly names?: readonly string[]; readonly isOwn?: boolean; readonly isForPrograms?: true }
     | undefined
-  /** What the digest in the unit is made of, if earlier kits make it in another way. */
-  digested?(releaseId: string, template: string, files: readonly CompanionFile[]): string
   /** Waits until a started service works, in the place of `healthPort`. Throws ProvisionError. */
   awaitReady?(node: Node): Promise<unknown>
   besides?(scene: Scene<Own>): Promise<Besides> | Besides

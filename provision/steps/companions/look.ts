@@ -40,7 +40,6 @@ export async function lookAtCompanion(
   if (wanted === null) installer.refuseRemoval?.('cluster.yaml', image)
   const isOn = wanted !== null && installer.isOff?.(wanted.desired) !== true
   const foreign = all.filter((one) => isOn && !ours.includes(one)).map((one) => giveWay(companion, one))
-  const able = hosts.filter(({ releaseId }) => releaseId !== undefined)
   const secrets = agreedSecrets(
     hosts.map(({ found }) => found.secrets?.text),
     wanted?.secrets ?? new Map(),
@@ -49,7 +48,7 @@ export async function lookAtCompanion(
   const isSecure = plannedMode(all[0]!.plan) !== 'none'
   const ofUser = []
   if (!isOn && image !== undefined && isSecure) ofUser.push(...serviceUserRemoval(companion.user, image))
-  if (isOn && isSecure && able.length > 0)
+  if (isOn && isSecure && hosts.length > 0)
     ofUser.push(
       ...(await serviceUserChanges(
         companion.user,
@@ -58,18 +57,12 @@ export async function lookAtCompanion(
         passwordOf(secrets),
       )),
     )
-  const scene = { wanted, kept: desiredOn(installer, hosts), hosts, able, secrets, isSecure, image, ofUser }
+  const scene = { wanted, kept: desiredOn(installer, hosts), hosts, secrets, isSecure, image, ofUser }
   const [changes, { first = [], last = [], remarks = [], weakened = [] } = {}] = await Promise.all([
     wanted === null ? removal(companion, scene) : upkeep(installer, wanted, scene, all, nowMs),
     installer.besides?.(scene),
   ])
-  const tooOld =
-    isOn && able.length === 0 && !companion.isDefault
-      ? [
-          `${companion.atStake} cannot run, because the release on the hosts lacks ${companion.title}: npm run provision -- upgrade`,
-        ]
-      : []
-  return { changes: [...first, ...changes, ...last], remarks: [...foreign, ...tooOld, ...remarks], weakened }
+  return { changes: [...first, ...changes, ...last], remarks: [...foreign, ...remarks], weakened }
 }
 
 /** Returns a remark. Throws ProvisionError if the operator has asked for the companion. */
@@ -80,7 +73,7 @@ function giveWay({ name, unit, atStake, isDefault }: Companion, { host }: Node):
   )
 }
 
-/** If the companion is off, or the release lacks it, only its unit goes. Its settings, secrets and data stay for its return. */
+/** If the companion is off, only its unit goes. Its settings, secrets and data stay for its return. */
 async function upkeep(
   installer: Installer,
   wanted: Wanted,
@@ -89,13 +82,11 @@ async function upkeep(
   nowMs: number,
 ): Promise<NodeChange[]> {
   const ofHosts = hosts.map(async (one) => {
-    const withoutUnit = unitRemoval(one.host, installer.companion, one.found)
-    if (one.releaseId === undefined) return on(one, withoutUnit)
     if (installer.isOff?.(wanted.desired) === true)
       return on(one, [
         ...(one.found.folder ?? []),
         ...remembered(installer, one, wanted.desired),
-        ...withoutUnit,
+        ...unitRemoval(one.host, installer.companion, one.found),
       ])
     return on(one, await installation(installer, one, { ...wanted, secrets }, nowMs))
   })

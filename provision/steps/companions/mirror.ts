@@ -17,7 +17,9 @@ import type { Pending } from '../../plan/difference.ts'
 import { readSource, sourceFileOf, sourceSecretName } from '../../secrets/mirror-source.ts'
 import { keepInFolder, parseSecrets, secretsInFolder } from '../../secrets/service-secrets.ts'
 import { on, desiredTrust } from '../companion.ts'
-import { refuseMirrorRemoval } from '../needed-features.ts'
+import type { MetadataImage } from '../../../broker/metadata/image.ts'
+import { SOURCE_KEY } from '../../../common/mirror.ts'
+import { listed } from '../../../common/words.ts'
 import type { CompanionFile, Installer, Place, Wanted } from './installer.ts'
 
 interface WantedMirror extends Wanted<DesiredMirror> {
@@ -63,8 +65,8 @@ export const mirrorInstaller: Installer<WantedMirror> = {
     return new Map([[name, { text: await readSource(file), setMs: 0 }]])
   },
   refuseRemoval: refuseMirrorRemoval,
-  async besides({ wanted, able, secrets }) {
-    if (wanted === null || able.length === 0) return {}
+  async besides({ wanted, hosts, secrets }) {
+    if (wanted === null || hosts.length === 0) return {}
     const { inFile, desired, folder } = wanted
     const name = sourceSecretName(desired.from)
     const used = secrets.get(name)?.text
@@ -77,9 +79,9 @@ export const mirrorInstaller: Installer<WantedMirror> = {
         `mirror.from: ${why}\nThe mirror needs that file once, with the settings of a Java client for the source. Nothing was changed.`,
       )
     }
-    const isNew = !able.some(({ found }) => parseSecrets(found.secrets?.text ?? '').has(name))
+    const isNew = !hosts.some(({ found }) => parseSecrets(found.secrets?.text ?? '').has(name))
     if (isNew && inFile === used && folder !== undefined)
-      return { first: on(able[0]!, await keeping(folder, name, used)) }
+      return { first: on(hosts[0]!, await keeping(folder, name, used)) }
     if (inFile === undefined || inFile === used) return {}
     const why =
       inFile instanceof Error
@@ -124,4 +126,20 @@ function settingsFile(desired: DesiredMirror, { kafka, secrets }: Place, node: n
   return [
     { name: MIRROR.settingsFile, text, isSecret: true, shownAs: 'the settings and logins of the mirror' },
   ]
+}
+
+/** Throws ProvisionError if a topic is mirrored. */
+function refuseMirrorRemoval(file: string, image: Pick<MetadataImage, 'topics'> | undefined): void {
+  const mirrored = [...(image?.topics.values() ?? [])].flatMap(({ name, configs }) =>
+    configs.get(SOURCE_KEY) ? name : [],
+  )
+  if (mirrored.length === 0) return
+  throw new ProvisionError(
+    [
+      `${file} lacks the key mirror, but these topics are mirrored: ${listed(mirrored.toSorted(), 10)}. Nothing was changed.`,
+      'They would get no more records, and clients could not write to them. Put the key back, or end the copy:',
+      '  if the clients move here: npm run provision -- mirror cut-over',
+      '  if the source is gone, or the clients stay there: npm run provision -- mirror fail-over',
+    ].join('\n'),
+  )
 }

@@ -1,5 +1,5 @@
 /**
- * The part of the journey in which applications keep running (shop.ts), while the cluster and their libraries go from 0.5.0
+ * The part of the journey in which applications keep running (shop.ts), while the cluster and their libraries go from the last release
  * to today's release, back, and forward again. No program may end, no result may change, and no new warning may appear.
  */
 import { readFileSync } from 'node:fs'
@@ -73,10 +73,6 @@ function addStages({ world, stage, releaseInUse, rollBack }: Journey): void {
     async () => {
       const { operator } = world
       await shop.roll('today')
-      // The changelog advises this setting, which 0.5.0 does not know. The rollback says how to remove it again.
-      await operator.run('set compression.check.enable=false')
-      const { stdout } = await operator.run('rollback --preview')
-      await operator.run(/before the rollback: npm run provision -- (.*)/.exec(stdout)![1]!)
       await rollBack()
       await shop.roll('former')
       await warnings.collect(world, shop.programs)
@@ -87,7 +83,7 @@ function addStages({ world, stage, releaseInUse, rollBack }: Journey): void {
       await operator.run('replace-node --node 3')
       expect(await releaseInUse()).toBe(release)
       await shop.check()
-      // Only 0.5.0 runs here, and it is right to report the lost machine.
+      // Only the last release runs here, and it is right to report the lost machine.
       warnings.takeEvents(world, shop.programs)
     },
   )
@@ -100,13 +96,13 @@ function addStages({ world, stage, releaseInUse, rollBack }: Journey): void {
     expect(await world.operator.json('backup')).toMatchObject({ failures: [], bucket: { lacks: [] } })
   })
 
-  test('no warning has appeared that 0.5.0 does not give', () => {
+  test('no warning has appeared that the last release does not give', () => {
     expect(warnings.unknown).toEqual([])
   })
 }
 
 if (python.available) {
-  await describeJourney('0.5.0', addStages, [mirror, applications(python.value.path)])
+  await describeJourney(addStages, [mirror, applications(python.value.path)])
 } else {
   await describeWith(confluentKafka, 'a cluster with applications', () => {})
 }

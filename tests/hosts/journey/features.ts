@@ -30,8 +30,6 @@ export interface Clients {
 
 export interface Feature {
   readonly keys: Keys
-  /** The first version that has it, if that is later than 0.3. It is turned on after the upgrade from an earlier one. */
-  readonly since?: string
   /** Its unit must be active on each node. */
   readonly unit?: string
   /** Runs before the feature is applied. */
@@ -111,7 +109,6 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
 
   versions: {
     keys: {},
-    since: '0.5.0-dev',
     async check({ trial }, { login: { user, password } }) {
       const manifest = await trial.onHost(1, `cat ${HOME}/current/package.json`)
       const { version } = JSON.parse(manifest) as { version: string }
@@ -127,7 +124,6 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
 
   canary: {
     keys: {},
-    since: '0.4.0',
     async check({ trial }, { admin }) {
       const hasRecords = async (_id: number, index: number): Promise<boolean> =>
         (await admin.readAll(CANARY_TOPIC, index)).length > 0
@@ -154,7 +150,6 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
 
   schemas: {
     keys: { schemas: true },
-    since: '0.4.0',
     unit: 'schemas',
     async check({ operator, trial }, { login }) {
       const { schemaRegistry } = await operator.json<ClientSettings>('connect admin')

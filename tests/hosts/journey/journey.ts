@@ -1,5 +1,5 @@
 /**
- * The life of one cluster with everything on (features.ts), while a producer counts. An earlier release provisions it, and today's kit
+ * The life of one cluster with everything on (features.ts), while a producer counts. The last release provisions it, and today's kit
  * upgrades it. Each suite of this folder adds its own stages. After each stage every feature must work, and the topic must have each
  * acknowledged record once.
  */
@@ -8,11 +8,11 @@ import { jest } from '@jest/globals'
 import { RESOURCE_TYPES } from '../../../client/admin/configs.ts'
 import { DescribeConfigs } from '../../../common/protocol/apis/describe-configs.ts'
 import { Produce } from '../../../common/protocol/apis/produce.ts'
-import { compareVersions, ownVersion } from '../../../common/runtime/version.ts'
+import { ownVersion } from '../../../common/runtime/version.ts'
 import type { UpgradeNotes } from '../../../provision/apply/upgrade-notes.ts'
 import { HOME } from '../../../provision/commands/host-layout.ts'
 import { seaweedfs } from '../../setup/seaweedfs.ts'
-import { versionOfRelease } from '../../support/former-release.ts'
+import { LAST_RELEASE, unpackFormerRelease } from '../../support/former-release.ts'
 import { Ledger, type Login } from '../../support/ledger.ts'
 import { expectTargetsUntouched, plantLinks } from '../../support/planted-links.ts'
 import { batchOfTexts } from '../../support/records.ts'
@@ -21,7 +21,6 @@ import { tempFolder } from '../../support/temp-folder.ts'
 import { clientOf, hostsWithEtcd, TOPIC } from '../../support/use-hosts.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { type Clients, type Feature, FEATURES, PATIENCE_MS, turnOn } from './features.ts'
-import { formerKit } from './operator.ts'
 import { World } from './world.ts'
 
 const DAY_MS = 86_400_000
@@ -30,27 +29,23 @@ const OLD_RECORDS = Array.from({ length: 100 }, (_, index) => `old ${index}`)
 
 export interface Journey {
   readonly world: World
-  /** Declares a test. Stages build on each other, so the first failure ends the journey. Only `warning` may remain after it. */
-  readonly stage: (title: string, work: () => Promise<void>, warning?: string) => void
+  /** Declares a test. Stages build on each other, so the first failure ends the journey. */
+  readonly stage: (title: string, work: () => Promise<void>) => void
   readonly onAll: (command: string) => Promise<string[]>
   readonly releaseInUse: () => Promise<string>
   readonly stopWriting: () => Promise<unknown>
   /** Sets a longer retention and synced acknowledgements. Each later stage must keep them. */
   readonly changeSettings: () => Promise<void>
-  readonly rollBack: (flags?: string) => Promise<void>
+  readonly rollBack: () => Promise<void>
 }
 
 /** `more`: the features that only this part of the journey has. */
 export async function describeJourney(
-  release: string,
   addStages: (journey: Journey) => void,
   more: readonly Feature[] = [],
 ): Promise<void> {
-  const version = versionOfRelease(release)
-  const all = [...Object.values(FEATURES), ...more]
-  const { former = [], later = [] } = Object.groupBy(all, ({ since = version }) =>
-    compareVersions(since, version) > 0 ? 'later' : 'former',
-  )
+  const version = LAST_RELEASE
+  const features = [...Object.values(FEATURES), ...more]
   const newPath = tempFolder()
   jest.setTimeout(1_800_000)
 
@@ -89,13 +84,13 @@ export async function describeJourney(
       return releases[0]!
     }
 
-    function stage(title: string, work: () => Promise<void>, warning?: string): void {
+    function stage(title: string, work: () => Promise<void>): void {
       test(`stage: ${title}`, async () => {
         if (isBroken) throw new Error('an earlier stage has failed')
         isBroken = true
         ledger?.startWriting(PAUSE_MS)
         await work()
-        await waitUntilWell(warning)
+        await waitUntilWell()
         await connectAnew()
         await ledger.stopWriting()
         await ledger.write(20)
@@ -107,20 +102,14 @@ export async function describeJourney(
       })
     }
 
-    async function waitUntilWell(warning?: string): Promise<void> {
-      const isWell = async (): Promise<boolean> => {
-        if (warning === undefined) return (await world.operator.attempt('status')).exitCode === 0
-        const serious = (await world.operator.findings()).filter(({ severity }) => severity !== 'notice')
-        return serious.length === 1 && serious[0]!.problem.includes(warning)
-      }
+    async function waitUntilWell(): Promise<void> {
+      const isWell = async (): Promise<boolean> => (await world.operator.attempt('status')).exitCode === 0
       await waitUntil(isWell, 'all is well', PATIENCE_MS).catch(async (error: Error) => {
         throw new Error(`${error.message}\n${(await world.operator.attempt('doctor')).all}`)
       })
     }
 
     async function checkFeatures(): Promise<void> {
-      const isFormer = (await releaseInUse()) === formerRelease
-      const features = isFormer ? former : all
       for (const feature of features) await feature.check(world, clients)
       const units = features.flatMap(({ unit }) => unit ?? []).join(' ')
       const active = await onAll(
@@ -164,22 +153,23 @@ export async function describeJourney(
       hasOldRecords = true
     }
 
-    async function rollBack(flags = ''): Promise<void> {
-      await world.operator.run(`rollback ${flags}`.trim())
+    async function rollBack(): Promise<void> {
+      await world.operator.run('rollback')
       expect(await releaseInUse()).toBe(formerRelease)
       await expectTargetsUntouched(world.trial)
     }
 
     stage(`version ${version} provisions it`, async () => {
       const { operator, trial } = world
-      operator.kit = formerKit(newPath('former'), release)
-      await turnOn(world, former)
+      operator.kit = newPath('former')
+      unpackFormerRelease(operator.kit)
+      await turnOn(world, features)
       const { firstUser } = await operator.json<{ firstUser: Login }>('apply')
       logins = { admin: firstUser, shop: await operator.json<Login>('add-user shop') }
       ledger = await Ledger.open(trial.bootstrap, TOPIC, 0, logins.shop)
       formerRelease = await releaseInUse()
       await plantLinks(trial)
-      for (const feature of former) await feature.start?.(world)
+      for (const feature of features) await feature.start?.(world)
     })
 
     stage("today's kit shows the versions, upgrades it, and leaves no drift", async () => {
@@ -196,7 +186,6 @@ export async function describeJourney(
       )
       for (const notes of preview.notes) expect(stdout).toContain(`Before you upgrade to ${notes.version}:`)
       expect(await releaseInUse()).not.toBe(formerRelease)
-      await turnOn(world, later)
       expect(await operator.json('apply')).toMatchObject({ restarted: [] })
       await operator.run('plan')
       expect((await operator.attempt('status')).stdout).toContain(`(version ${ownVersion()})`)

@@ -1,12 +1,12 @@
-/** The part of the journey in which machines are replaced and added. It begins with 0.3, which lacks some of today's services. */
+/** The part of the journey in which machines are replaced and added. */
 import { globSync, rmSync } from 'node:fs'
 import path from 'node:path'
 
 import { COMPANION_NAMES } from '../../../provision/cluster-file/companions/list.ts'
 import { describeJourney } from './journey.ts'
 
-await describeJourney('632c876d', (journey) => {
-  const { world, stage, onAll, releaseInUse, stopWriting, changeSettings, rollBack } = journey
+await describeJourney((journey) => {
+  const { world, stage, releaseInUse, stopWriting, changeSettings, rollBack } = journey
   let formerRelease: string
 
   stage('set gives it a longer retention and synced acknowledgements', changeSettings)
@@ -27,23 +27,19 @@ await describeJourney('632c876d', (journey) => {
   })
 
   stage(
-    'rollback brings back 0.3, also on the new machine, and keeps the settings',
+    'rollback brings back the last release, also on the new machine, and keeps the settings',
     async () => {
-      expect((await world.operator.attempt('rollback')).all).toContain('cannot run the schema registry')
-      await rollBack('--turn-off schemas')
+      await rollBack()
       formerRelease = await releaseInUse()
       world.operator.edit({ release: path.basename(formerRelease) })
       await world.operator.run('apply')
       expect(await releaseInUse()).toBe(formerRelease)
     },
-    'schemas.service is not installed on nodes 1, 2 and 3',
   )
 
   stage('restore brings it back on untouched machines, with only the committed files', async () => {
     const { operator } = world
     await stopWriting()
-    // The former release takes no restore points, so a running source's offset could reach the bucket before its records.
-    await onAll('systemctl stop connect')
     expect(await operator.json('backup')).toMatchObject({ bucket: { lacks: [] } })
     // cluster.yaml still names the former release. Only today's archive stays, because packing it again takes long.
     const lost = ['.brokerkit/trial', `.brokerkit/releases/*${path.basename(formerRelease)}*`]

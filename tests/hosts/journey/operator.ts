@@ -7,7 +7,6 @@ import { execa } from 'execa'
 import { parseDocument } from 'yaml'
 
 import type { Finding } from '../../../diagnosis/finding.ts'
-import { unpackFormerRelease } from '../../support/former-release.ts'
 import { STAND_IN } from '../../support/hosts-instance-services.ts'
 
 /** Values of cluster.yaml by their paths, such as "topics/orders". */
@@ -77,15 +76,4 @@ export class Operator {
 export function addToTranscript(text: string): void {
   const transcript = process.env['BROKERKIT_TRANSCRIPT']
   if (transcript) appendFileSync(transcript, `${text}\n\n`)
-}
-
-export function formerKit(folder: string, release = '632c876d'): string {
-  unpackFormerRelease(folder, release)
-  if (release !== '632c876d') return folder
-  // This kit has no variable for the metadata service, so its source gets the address of the stand-in.
-  const file = path.join(folder, 'provision/steps/key-services.ts')
-  const text = readFileSync(file, 'utf8').replace(/(?<=const METADATA_SERVICE = ')[^']+/, STAND_IN)
-  expect(text).toContain(STAND_IN)
-  writeFileSync(file, text)
-  return folder
 }

@@ -1,7 +1,6 @@
 /** The part of the journey in which services and hosts restart, and a broker cannot. */
 import { COMPANION_NAMES } from '../../../provision/cluster-file/companions/list.ts'
 import { HOME, LOG_FOLDER } from '../../../provision/commands/host-layout.ts'
-import { LAST_RELEASE } from '../../support/former-release.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { FEATURES, PATIENCE_MS } from './features.ts'
 import { describeJourney } from './journey.ts'
@@ -14,7 +13,7 @@ test('each service of a node takes part', () => {
   expect(Object.values(FEATURES).map(({ unit }) => unit)).toEqual(expect.arrayContaining(SERVICES))
 })
 
-await describeJourney(LAST_RELEASE, ({ world, stage, onAll, changeSettings }) => {
+await describeJourney(({ world, stage, onAll, changeSettings }) => {
   const livesOf = (unit: string): Promise<string[]> => onAll(`systemctl show -P InvocationID ${unit}`)
 
   stage('set gives it a longer retention and synced acknowledgements', changeSettings)

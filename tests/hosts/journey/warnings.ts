@@ -7,13 +7,12 @@ import { addToTranscript } from './operator.ts'
 import type { Program } from './program.ts'
 import type { World } from './world.ts'
 
-/** What a rolling restart of 0.5.0 causes on a busy machine. Chance decides which of these a run sees. */
+/** What a rolling restart causes on a busy machine. Chance decides which of these a run sees. */
 const OF_ANY_RESTART = [
   /^(kafkajs|librdkafka): .*(connect|not the leader|coordinator|rebalancing)/i,
   /^report \d: .*(Nothing listens at|closed the connection|Restoring store|is restored after)/,
   /^finding (quorum-slow|client-tls-fails) \(notice\)/,
   /^finding client-login-fails \(notice\): client "brokerkit-console" .* sent Metadata/,
-  /^log the state of the connectors cannot be read, so the findings say less: .*AbortError.* at StatusTopic\.close /,
 ]
 
 interface Warning {

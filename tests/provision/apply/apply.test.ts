@@ -51,7 +51,7 @@ test('the footprint names every path that apply writes, so that destroy finds it
     NEEDRESTART_FILE,
     sudoersFile(USER),
     ...AWS_LOGIN_FILES,
-    // A run installs it with its record (recorded-run.test.ts).
+    // Only earlier releases have installed it.
     '/etc/systemd/system/kit-guard.service',
   ]
   const trial = new ProvisioningTrial()

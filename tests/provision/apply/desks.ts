@@ -26,7 +26,6 @@ export class RecordingHost implements Host {
   record = ''
   managed = ''
   releases: string[] = []
-  isGuarded = false
   properties = 'listeners=PLAINTEXT://:9092'
 
   async run(command: Command, { stdin }: RunOptions = {}): Promise<Output> {
@@ -35,7 +34,6 @@ export class RecordingHost implements Host {
       if (text.includes(RECORD_FILE)) this.record = stdin as string
       else this.managed = stdin as string
     }
-    if (text.includes('kit-guard')) this.isGuarded = text.includes('systemctl enable')
     const used = [this.releases.at(-1) ?? '-', '-', ...this.releases].join('\n')
     const stdout =
       text === `cat ${RECORD_FILE}` ? this.record : same(command, lookAtUsed('')) ? used : this.properties

@@ -26,7 +26,7 @@ const newPath = tempFolder()
 
 interface Machine {
   /** The releases that it has used, with the current one last. */
-  readonly used: readonly ('old' | 'new' | 'first')[]
+  readonly used: readonly ('old' | 'new')[]
   readonly isMember?: false
 }
 
@@ -41,7 +41,6 @@ async function planned(verb: string, ...machines: Machine[]): Promise<{ releases
   const ids = {
     old: await archived(cache, { [PROGRAM]: 'old' }),
     new: await archived(cache, { [PROGRAM]: 'new' }),
-    first: await archived(cache, { 'broker/main.ts': '' }),
   }
   const file = path.join(root, 'cluster.yaml')
   const places = machines.map((_, index) => ({ id: index + 1, address: `10.0.1.1${index}` }))
@@ -64,12 +63,6 @@ async function planned(verb: string, ...machines: Machine[]): Promise<{ releases
       [/member\/wal/, isMember ? FILE : 'absent'],
       ...history.map((id) => [new RegExp(`VERIFIED[^]*${id}`), `${history.at(-1)} present 1000`] as const),
       [/VERIFIED/, '- absent 1000'],
-      [
-        new RegExp(
-          `echo absent[^]*(${history.filter((id) => id !== ids.first).join('|') || '-'})/${PROGRAM}`,
-        ),
-        FILE,
-      ],
       [/echo absent|meta\.properties|secure-cluster/, 'absent'],
       [/plan-program/, PLANS],
       [/:2379/, '{"members":[]}'],
@@ -101,18 +94,4 @@ test("upgrade plans the checkout's release", async () => {
 test('after an upgrade that stopped, each node keeps its release, and a new one gets the earlier', async () => {
   const { releases } = await planned('add-node', { used: ['old', 'new'] }, { used: ['old'] }, EMPTY)
   expect(releases).toEqual(['new', 'old', 'old'])
-})
-
-test('a machine that joins does not keep a release of its own', async () => {
-  const reused: Machine = { used: ['new'], isMember: false }
-  const { releases } = await planned('replace-node', reused, { used: ['old'] }, { used: ['old'] })
-  expect(releases).toEqual(['old', 'old', 'old'])
-})
-
-test("a release that cannot plan another node gives way to the checkout's, with a warning", async () => {
-  const { releases, said } = await planned('replace-node', { used: ['first'] }, { used: ['first'] }, EMPTY)
-  expect(releases.at(-1)).toBe('checkout')
-  expect(said).toMatch(
-    /!! release \w{16} is damaged or too old to copy, so this run uses the release of this checkout/,
-  )
 })

@@ -12,7 +12,6 @@ import type { ReleasedHost } from '../../../provision/steps/services.ts'
 import { ScriptedHost } from '../../support/scripted-host.ts'
 import { smallCheckout, type SmallCheckout } from '../../support/small-checkout.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
-import { FEATURES_FILE, SIGNS } from '../../../provision/release/features.ts'
 
 const THEIRS = '3f2a9c1d5e6b7a80'
 const TEXTS: Answer = [
@@ -38,16 +37,12 @@ beforeEach(async () => {
 })
 
 /** Plans a host that uses the release THEIRS. `release` is the line in cluster.yaml. */
-async function planned(
-  release: string,
-  ofCheckout = false,
-  security = 'none',
-): Promise<ReleasedHost & { lines: string[] }> {
+async function planned(release: string, ofCheckout = false): Promise<ReleasedHost & { lines: string[] }> {
   const file = path.join(checkout.root, 'cluster.yaml')
   const quorum = `quorum: { etcd: { file: ${checkout.etcd} } }`
   await writeFile(
     file,
-    `name: demo\nsecurity: ${security}\n${release}nodes: [{ id: 1, address: 10.0.1.11 }]\n${quorum}\n`,
+    `name: demo\nsecurity: none\n${release}nodes: [{ id: 1, address: 10.0.1.11 }]\n${quorum}\n`,
   )
   const clusterFile = await readClusterFile(file)
   const target = { clusterFile, inventory: inventoryFromClusterFile(clusterFile)! }
@@ -55,7 +50,6 @@ async function planned(
     [/memoryKiB/, FACTS],
     [/^[^\n]*date \+%s%N/, String(Date.now())],
     [/back-to/, `${THEIRS}\n-\n${THEIRS}`],
-    [new RegExp([FEATURES_FILE, ...Object.values(SIGNS)].join('|')), 'absent'],
     [/VERIFIED/, `${THEIRS} present 1000`],
     [/meta\.properties|secure-cluster/, 'absent'],
     [/plan-program/, JSON.stringify(TEXTS)],
@@ -80,26 +74,6 @@ test("without a release key, or for an upgrade, hosts get the checkout's release
   expect((await planned(`release: "${release.id}"\n`)).plan.units).toEqual(plan.units)
 })
 
-test.each([`release: ${THEIRS}\n`, 'release:\n'])(
-  'with %j in cluster.yaml, hosts keep their release, and the run suggests upgrade',
-  async (line) => {
-    const { release, plan, lines } = await planned(line)
-    expect([release.id, plan.serverProperties]).toEqual([THEIRS, 'theirs=1\n'])
-    expect(lines.join('\n')).toMatch(
-      /this checkout builds release [0-9a-f]{16}. To use it: npm run provision -- upgrade$/m,
-    )
-  },
-)
-
-test('a secure cluster refuses a release that knows no security', async () => {
-  await expect(planned(`release: ${THEIRS}\n`, false, 'required')).rejects.toThrow(
-    `release ${THEIRS} has no TLS, authentication or ACLs`,
-  )
-})
-
-test('a new cluster uses the cores of its hosts, unless its release runs only one broker on a node', async () => {
+test('a new cluster uses the cores of its hosts', async () => {
   expect((await planned('')).plan.settings.get('broker.processes')).toBe('2')
-  await expect(planned(`release: ${THEIRS}\nbroker: { processes: 2 }\n`)).rejects.toThrow(
-    `release ${THEIRS} cannot run several brokers on a node`,
-  )
 })

@@ -140,19 +140,6 @@ describe('releases', () => {
     await Desk.clone().apply(undefined, 'upgrade')
     expect(inUse()).toBe('r2')
   })
-
-  test.each([
-    ['plain', '', false],
-    ['secure', '\ninter.broker.listener.name=BROKERS', true],
-  ])('after a rollback to an earlier kit, a %s cluster is guarded: %s %s', async (_mode, line, isGuarded) => {
-    for (const host of hosts)
-      Object.assign(host, { releases: ['old', 'r1'], properties: host.properties + line })
-    await first.kit('r2').apply()
-    await first.rollback()
-    expect(hosts.map((host) => host.isGuarded)).toEqual([true, true, true])
-    await first.rollback()
-    expect(hosts.map((host) => host.isGuarded)).toEqual([isGuarded, isGuarded, isGuarded])
-  })
 })
 
 describe('the record', () => {
@@ -183,11 +170,11 @@ describe('the record', () => {
       old,
       good.replace('"demo"', '"other"').replace('"number":2', '"number":9'),
     ]) {
-      for (const host of hosts.slice(0, 2)) Object.assign(host, { record: bad, isGuarded: false })
+      for (const host of hosts.slice(0, 2)) host.record = bad
       await expect(first.apply()).rejects.toThrow('--undo 2')
       await second.apply()
-      expect(hosts.map(({ record, isGuarded }) => [JSON.parse(record) as unknown, isGuarded])).toEqual(
-        hosts.map(() => [JSON.parse(good) as unknown, true]),
+      expect(hosts.map(({ record }) => JSON.parse(record) as unknown)).toEqual(
+        hosts.map(() => JSON.parse(good) as unknown),
       )
     }
   })

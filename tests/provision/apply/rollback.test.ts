@@ -5,16 +5,15 @@ import process from 'node:process'
 import { BROKER_KEYS } from '../../../broker/config/broker-keys.ts'
 import { parseProperties } from '../../../common/properties/properties-file.ts'
 import { lookBack } from '../../../provision/apply/rollback-look.ts'
-import { previewOf, previewText, rollBack } from '../../../provision/apply/rollback.ts'
+import { previewOf, previewText } from '../../../provision/apply/rollback.ts'
 import type { ClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
-import { BROKER_UNIT, HOME } from '../../../provision/commands/host-layout.ts'
+import { BROKER_UNIT } from '../../../provision/commands/host-layout.ts'
 import { PRINT_KEYS } from '../../../provision/commands/on-host.ts'
-import { FEATURES_FILE, featuresText } from '../../../provision/release/features.ts'
 import { ignoredKeys, keysIn } from '../../../provision/steps/kept-settings.ts'
 import { deathsAmong } from '../../support/deaths.ts'
-import { unpackFormerRelease } from '../../support/former-release.ts'
+import { LAST_RELEASE, unpackFormerRelease } from '../../support/former-release.ts'
 import { threeOfFour } from '../../support/growing-cluster.ts'
-import { consolesWith, provisioned, type ProvisioningTrial } from '../../support/provisioning-trial.ts'
+import { provisioned, type ProvisioningTrial } from '../../support/provisioning-trial.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 
 const newPath = tempFolder()
@@ -63,7 +62,7 @@ test('the preview names a setting that the release ignores, which counts again a
   expect(running(trial, 'num.partitions')).toEqual(['7', '7', '7'])
 })
 
-test('the preview says what the earlier kit would refuse in cluster.yaml, and which warnings would vanish', async () => {
+test('the preview says what the earlier kit would refuse in cluster.yaml', async () => {
   const trial = await upgraded('num.partitions')
   const remarks = async (keys: object): Promise<readonly string[]> => {
     const file = { broker: { settings: {} }, ...keys } as ClusterFile
@@ -75,54 +74,17 @@ test('the preview says what the earlier kit would refuse in cluster.yaml, and wh
   expect(await remarks({ broker: { settings: SAFER.settings } })).toEqual([
     expect.stringMatching(/: npm run provision -- set num.partitions=$/),
   ])
-  expect(await remarks({ connectors: { shop: { 'drift.handling.mode': 'repair' } } })).toEqual([
-    expect.stringContaining('connector confirm'),
-  ])
 })
 
-describe('with a schema registry', () => {
-  const schemas = { ...consolesWith(), desired: { port: 8081, memoryMiB: 384 } }
-  const REFUSAL = /release r1 cannot run the schema registry[^]*rollback --turn-off schemas$/
-
-  async function withRegistryIn(...folders: string[]): Promise<ProvisioningTrial> {
-    const trial = await provisioned()
-    await trial.apply({ releaseId: 'r2', schemas })
-    const file = { kind: 'file', text: featuresText(), owner: 'root:root', mode: '0644' } as const
-    for (const { entries } of trial.machines)
-      for (const folder of folders) entries.set(`${HOME}/${folder}/${FEATURES_FILE}`, file)
-    return trial
-  }
-
-  test('a release without it needs --turn-off, as the preview says', async () => {
-    const trial = await withRegistryIn('current')
-    const before = trial.state()
-    const fetch = () => Promise.reject(new Error('a preview fetches nothing'))
-    const look = await lookBack(trial.hosts(), { ...trial.options(), places: trial.places, fetch })
-    expect(previewText(previewOf(look), {})).toMatch(REFUSAL)
-    await expect(rollBack(trial.hosts(), trial.options(true))).rejects.toThrow(REFUSAL)
-    const named = trial
-      .hosts({ schemas })
-      .map((host) => ({ ...host, release: { ...host.release, lacks: ['schemas'] } }))
-    await expect(trial.apply({}, false, named)).rejects.toThrow(REFUSAL)
-    expect(trial.state()).toEqual(before)
-    const options = { ...trial.options(), turnOff: ['schemas'] }
-    expect(await rollBack(trial.hosts(), options)).toMatchObject({ release: 'r1' })
-  })
-
-  test('a release with it needs no flag', async () => {
-    const trial = await withRegistryIn('current', 'releases/r1')
-    expect(await trial.rollBack()).toMatchObject({ release: 'r1', remarks: [] })
-  })
-})
-
-test('a release without single sign-on is refused until oauth is no list', async () => {
-  const trial = await provisioned()
-  const issuers = '[{"issuer":"https://login.example.com","audiences":["kafka"],"prefix":"sso:"}]'
-  await trial.apply({ releaseId: 'r2', settings: { 'sasl.oauthbearer.issuers': issuers } })
+test('a rollback to a release before the last one is refused, and changes nothing', async () => {
+  const trial = await upgraded()
+  for (const machine of trial.machines) machine.putVersion('r1', '0.5.0')
   const before = trial.state()
-  await expect(trial.rollBack()).rejects.toThrow('release r1 has no single sign-on')
+  await expect(trial.rollBack()).rejects.toThrow(
+    /^release r1 \(version 0.5.0\) is too old.*\n.*commit 73a5058a/,
+  )
   expect(trial.state()).toEqual(before)
-  await trial.apply({ releaseId: 'r2' })
+  for (const machine of trial.machines) machine.putVersion('r1', '0.6.0')
   expect(await trial.rollBack()).toMatchObject({ release: 'r1' })
 })
 
@@ -176,11 +138,7 @@ test('a replaced node gets the release and its units from another node, also if 
   await expect(whole.rollBack()).rejects.toThrow('no release to roll back to')
 }, 120_000)
 
-test.each([
-  ['5d4c42a', ['log.local.retention.ms', 'super.users']],
-  ['1ca2807', ['log.local.retention.ms']],
-  ['of today', []],
-] as const)('the release %s says which settings it knows', (release, ignored) => {
+test.each([LAST_RELEASE, 'of today'])('the release %s says which settings it knows', (release) => {
   const cwd = release === 'of today' ? path.join(import.meta.dirname, '../../..') : newPath(release)
   if (release !== 'of today') unpackFormerRelease(cwd, release)
   const known = keysIn({
@@ -189,5 +147,5 @@ test.each([
   })
   const keys = ['log.retention.hours', 'log.flush.interval.messages', 'log.local.retention.ms', 'super.users']
   expect(known).toBeDefined()
-  expect(ignoredKeys(known, new Map(keys.map((key) => [key, '1'])))).toEqual(ignored)
+  expect(ignoredKeys(known, new Map(keys.map((key) => [key, '1'])))).toEqual([])
 })

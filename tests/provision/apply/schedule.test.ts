@@ -9,6 +9,7 @@ async function orderOf(trial: ProvisioningTrial, wanted?: Wanted): Promise<strin
   const hosts = [...new Set(look.changes.map(({ host }) => host))]
   const inShort = (stage: Stage): string[] => {
     if (stage.what === 'change') return [`change ${stage.step}`]
+    if (stage.what === 'stop') return ['stop']
     if (stage.what === 'start')
       return stage.services.length === 0
         ? []
@@ -48,4 +49,14 @@ test('a damaged release is repaired before the broker that it has stopped is sta
     ],
   })
   expect(stages[0]).toMatchObject({ what: 'change', step: 'release' })
+})
+
+test('a broker that is down starts with the new release, although the quorum member beside it waits for its turn', async () => {
+  const trial = await provisioned()
+  trial.fate.etcds.set('r2', '3.6.9')
+  trial.machine(2).processes.delete(BROKER_UNIT)
+  const started: (string | undefined)[] = []
+  trial.machine(2).onBrokerStart = () => void started.push(trial.machine(2).current)
+  await trial.upgrade({ releaseId: 'r2' })
+  expect(started).toEqual(['r2'])
 })

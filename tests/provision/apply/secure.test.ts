@@ -15,12 +15,10 @@ import {
   BROKER_UNIT,
   CERTIFICATE_FILES,
   CONFIG_FILES,
-  HOME,
   LOG_FOLDER,
   READABLE,
 } from '../../../provision/commands/host-layout.ts'
 import { OPTIONAL_LISTENERS, TOKEN_SECRET } from '../../../provision/plan/security.ts'
-import { SIGN_OF_SECURITY } from '../../../provision/steps/kept-host.ts'
 import {
   CLUSTER_FILE,
   NODES,
@@ -242,13 +240,11 @@ test("secure refuses metrics on the brokers' port", async () => {
   await expect(secure(await provisioned(), { settings })).rejects.toThrow('metrics.listener')
 })
 
-test('a rollback keeps the present security, and refuses a release without any', async () => {
+test('a rollback keeps the present security', async () => {
   const trial = await provisioned()
   await trial.upgrade({ releaseId: 'r2' })
   await secure(trial, { releaseId: 'r2' })
   await switchTo(trial, 'required')
-  await expect(trial.rollBack()).rejects.toThrow('release r1 has no TLS, authentication or ACLs')
-  put(trial, `${HOME}/releases/r1/${SIGN_OF_SECURITY}`, '')
   await trial.rollBack()
   expect(await trial.look(await wanted(trial, 'required'))).toMatchObject(NOTHING)
 })

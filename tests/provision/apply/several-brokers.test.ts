@@ -1,7 +1,6 @@
 /** apply, upgrade and rollback on machines in memory whose nodes run several brokers. */
 import { addedBrokers } from '../../../provision/apply/changed-processes.ts'
-import { BROKER_UNIT, CONFIG_FILES, HOME, READABLE } from '../../../provision/commands/host-layout.ts'
-import { SIGN_OF_PROCESSES } from '../../../provision/steps/kept-processes.ts'
+import { BROKER_UNIT, CONFIG_FILES } from '../../../provision/commands/host-layout.ts'
 import { send } from '../../../provision/steps/users.ts'
 import { connectAs } from '../../../provision/users/connect.ts'
 import type { UserCluster } from '../../../provision/users/user-cluster.ts'
@@ -20,11 +19,6 @@ const brokersOf = (trial: GrowingTrial): number[] =>
 async function left(trial: GrowingTrial, wanted: Wanted): Promise<[string[], number]> {
   const { changes, services } = await trial.look(wanted)
   return [changes.map(({ pending }) => pending.name), services.length]
-}
-
-function letFirstReleaseRunSeveral(trial: GrowingTrial): void {
-  for (const { entries } of trial.machines)
-    entries.set(`${HOME}/releases/r1/${SIGN_OF_PROCESSES}`, { kind: 'file', text: '', ...READABLE })
 }
 
 test('a number that was raised by hand restarts one node after another, and names the new brokers', async () => {
@@ -56,13 +50,9 @@ test('a number that was lowered by hand is refused while the leaving brokers hav
   expect(brokersOf(trial)).toEqual([1, 2, 3])
 })
 
-test('the number rises together with the release only if the present release knows several brokers', async () => {
+test('the number rises together with the release', async () => {
   const trial = await threeOfFour({ orders: ON_FIRST })
-  const [before, both] = [trial.state(), { ...TWO, releaseId: 'r2' }]
-  await expect(trial.apply(both)).rejects.toThrow(/runs release r1.*upgrade. Then: .*set-brokers 2$/)
-  expect(trial.state()).toEqual(before)
-  letFirstReleaseRunSeveral(trial)
-  await trial.apply(both)
+  await trial.apply({ ...TWO, releaseId: 'r2' })
   expect(brokersOf(trial)).toHaveLength(6)
 })
 
@@ -78,29 +68,10 @@ test('a rollback keeps a number that has risen since, with the memory that came 
   const raised = { ...TWO, memoryMiB: 4096 }
   await trial.apply({ releaseId: 'r2' })
   await trial.apply({ ...raised, releaseId: 'r2' })
-  const before = trial.state()
-  await expect(trial.rollBack()).rejects.toThrow(/release r1 cannot run several brokers[^]*set-brokers 1/)
-  expect(trial.state()).toEqual(before)
-  letFirstReleaseRunSeveral(trial)
   await trial.rollBack()
   expect(brokersOf(trial)).toHaveLength(6)
   expect(trial.machine(1).loaded.get(BROKER_UNIT)).toMatch(/--max-old-space-size=819 [^]*MemoryMax=4096M/)
   expect((await left(trial, raised))[0]).not.toContain(CONFIG_FILES[BROKER_UNIT])
-})
-
-test('a rollback does not bring back brokers that have left since', async () => {
-  const trial = await threeOfFour({ orders: ON_FIRST }, TWO)
-  await trial.apply({ releaseId: 'r2' })
-  await trial.rollBack()
-  expect(brokersOf(trial)).toEqual([1, 2, 3])
-  expect(await left(trial, {})).toEqual([[], 0])
-})
-
-test('a rollback is refused while an extra broker has replicas, even if no settings name it', async () => {
-  const trial = await threeOfFour({ orders: ON_FIRST })
-  await trial.apply({ releaseId: 'r2' })
-  trial.cluster.topics.set('orders', ON_EXTRA)
-  await expect(trial.rollBack()).rejects.toThrow('release r1 cannot run several brokers')
 })
 
 test("a user's rights are confirmed by every broker of each node", async () => {

@@ -5,13 +5,9 @@ import { readClusterFile } from '../../../provision/cluster-file/cluster-file.ts
 import { AUDIT_LOG } from '../../../provision/commands/audit.ts'
 import { UNIT_FOLDER } from '../../../provision/commands/units.ts'
 import { BROKER_UNIT, CONFIG_FILES, QUORUM_UNIT } from '../../../provision/commands/host-layout.ts'
-import { NODES, provisioned, ProvisioningTrial } from '../../support/provisioning-trial.ts'
+import { NODES, provisioned, type ProvisioningTrial } from '../../support/provisioning-trial.ts'
 import { deathsAmong } from '../../support/deaths.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
-import { planFromTexts } from '../../../provision/plan/plan.ts'
-import { addressesOf } from '../../../provision/steps/addresses.ts'
-import { lookAtServices } from '../../../provision/steps/services.ts'
-import { unitStates } from '../../../provision/steps/unit-states.ts'
 
 const NEXT = { releaseId: 'r2' }
 
@@ -222,24 +218,4 @@ describe.each([
       expect({ command, state: trial.state() }).toEqual({ command, state: whole.state() })
     }
   }, 120_000)
-})
-
-test("the line for etcd's gateway restarts only members that are healthy and do not answer", async () => {
-  const trial = new ProvisioningTrial()
-  const earlier = trial.hosts().map((host) => {
-    const quorumConfig = host.plan.quorumConfig.replace(/.*enable-grpc-gateway.*\n/, '')
-    return {
-      ...host,
-      plan: planFromTexts(host.inventory, { ...host.plan, quorumConfig }, trial.authority.trust),
-    }
-  })
-  await trial.apply({}, false, earlier)
-  const { changes, deeds } = await trial.apply()
-  expect([changes.length, deeds]).toEqual([3, []])
-  const [host] = trial.hosts()
-  const state = { units: await unitStates(host!), addresses: await addressesOf(host!) }
-  const { members } = (await trial.look()).view!
-  expect(lookAtServices(host!, state, { members, image: undefined })).toMatchObject([
-    { unit: QUORUM_UNIT, what: 'restart', atOnce: true },
-  ])
 })

@@ -28,12 +28,15 @@ test('the sum names each part, and a large worker counts', () => {
   )
 })
 
-test.each([512, 1000, 5120, 60_000])('brokers with %d MiB need no more than with 632c876d', (memoryMiB) => {
-  expect(nodeMemory(fileWith({ broker: { memoryMiB } })).memoryMiB).toBe(memoryMiB + 1024)
-  expect(nodeMemory(fileWith({ broker: { memoryMiB }, connect: {} })).memoryMiB).toBeLessThanOrEqual(
-    memoryMiB + 2048,
-  )
-})
+test.each([512, 1000, 5120, 60_000])(
+  'brokers with %d MiB need 1 GiB more, and at most 2 GiB more with Connect',
+  (memoryMiB) => {
+    expect(nodeMemory(fileWith({ broker: { memoryMiB } })).memoryMiB).toBe(memoryMiB + 1024)
+    expect(nodeMemory(fileWith({ broker: { memoryMiB }, connect: {} })).memoryMiB).toBeLessThanOrEqual(
+      memoryMiB + 2048,
+    )
+  },
+)
 
 test.each([
   [9405, 'traffic between the consoles'],

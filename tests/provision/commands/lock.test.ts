@@ -1,10 +1,10 @@
 /** The script of the lock, run by a real shell in its own folder. */
 import { spawn, type ChildProcess } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 
-import { HEARTBEAT, LOCKED, LOCK_TAKEN, holdLock } from '../../../provision/commands/lock.ts'
+import { LOCKED, LOCK_TAKEN, holdLock } from '../../../provision/commands/lock.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
@@ -59,45 +59,3 @@ test('the lock expires if its holder sends nothing', async () => {
   expect(await run.ended).toBe(0)
   await held(take(folder, 'apply by bob@lap'))
 }, 120_000)
-
-test('each heartbeat gives the lock its full time again', async () => {
-  const folder = newPath('lock')
-  const periods = path.join(folder, 'periods')
-  mkdirSync(folder)
-  // Writes down the time that it is asked for, then runs the real timeout.
-  writeFileSync(
-    path.join(folder, 'timeout'),
-    `#!/bin/sh\necho "$1" >> ${periods}\nPATH=\${PATH#*:} exec timeout "$@"\n`,
-    { mode: 0o755 },
-  )
-  const run = await held(take(folder, 'apply by ann@desk', 300, `${folder}:${process.env['PATH']}`))
-  for (const heard of ['300\n', '300\n300\n', '300\n300\n300\n']) {
-    await waitUntil(() => existsSync(periods) && readFileSync(periods, 'utf8') === heard, 'it listens')
-    run.child.stdin!.write(HEARTBEAT)
-  }
-  run.child.stdin!.end()
-  expect(await run.ended).toBe(0)
-}, 120_000)
-
-test('a run and the first releases exclude each other, and the guard excludes only the first releases', async () => {
-  const folder = newPath('lock')
-  mkdirSync(folder)
-  const file = path.join(folder, 'brokerkit.lock')
-  const holding = (...options: string[]): Promise<Run> =>
-    held(started(['flock', ...options, file, 'sh', '-c', `echo ${LOCKED}; cat`]))
-  const asFirstRelease = (): Promise<number | null> => started(['flock', '--nonblock', file, 'true']).ended
-  const end = async ({ child, ended }: Run): Promise<unknown> => (child.stdin!.end(), ended)
-
-  const old = await holding()
-  writeFileSync(path.join(folder, 'brokerkit.owner'), 'apply by an old kit\n')
-  const refused = take(folder, 'apply by bob@lap')
-  expect([await refused.ended, refused.said()]).toEqual([LOCK_TAKEN, 'apply by an old kit\n'])
-  await end(old)
-
-  const guard = await holding('--shared')
-  const run = await held(take(folder, 'apply by bob@lap'))
-  await end(guard)
-  expect(await asFirstRelease()).toBe(1)
-  await end(run)
-  expect(await asFirstRelease()).toBe(0)
-})

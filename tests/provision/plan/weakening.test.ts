@@ -8,7 +8,7 @@ import { parseProperties } from '../../../common/properties/properties-file.ts'
 import { systemClock } from '../../../common/runtime/clock.ts'
 import { refuseWeakening } from '../../../provision/apply/risks.ts'
 import { readClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
-import { BROKER_UNIT, CONFIG_FILES, HOME, READABLE } from '../../../provision/commands/host-layout.ts'
+import { BROKER_UNIT, CONFIG_FILES } from '../../../provision/commands/host-layout.ts'
 import { restartUnit } from '../../../provision/commands/units.ts'
 import type { Settings } from '../../../provision/plan/weakening.ts'
 import { placeAll, planCluster } from '../../../provision/recovery/bucket/cluster-plan.ts'
@@ -18,7 +18,6 @@ import { NODES, provisioned, type ProvisioningTrial } from '../../support/provis
 import { randomFrom } from '../../support/seeded-random.ts'
 import { isSoak, SEED } from '../../support/soak.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
-import { FEATURES_FILE, featuresText } from '../../../provision/release/features.ts'
 
 const HOUR = 3_600_000
 const TOPICS = ['a', 'b']
@@ -140,12 +139,6 @@ class Operator {
   }
 
   async upgrade(): Promise<void> {
-    for (const { entries, current } of this.trial.machines)
-      entries.set(`${HOME}/releases/${current}/${FEATURES_FILE}`, {
-        kind: 'file',
-        text: featuresText(),
-        ...READABLE,
-      })
     await this.trial.upgrade({ releaseId: `r${++this.releases}`, settings: this.versions.at(-1)! })
   }
 
@@ -189,7 +182,7 @@ class Operator {
       entries: this.tree(),
       brokerSettings,
     }
-    const backup = { owner: undefined, shared: undefined, stored: [], snapshot }
+    const backup = { owner: undefined, shared: undefined, stored: [], snapshot, moment: {} }
     const site = { settings, clock: systemClock, secrets: new Map(), modeFor: () => 'none' as const }
     const restore = () =>
       safeCluster(

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, globSync, readdirSync, rmSync, utimesSync } from 'node:fs'
+import { mkdtempSync, readFileSync, globSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -10,6 +10,7 @@ import { writeArchive } from '../../../provision/release/archive.ts'
 import { importedPackages, neededPackages, type Lock } from '../../../provision/release/packages.ts'
 import { checkMachine, etcdBinary, fetchPackage } from '../../../provision/release/sources.ts'
 import { buildRelease, type BuiltRelease } from '../../../provision/release/release.ts'
+import { unitTemplate } from '../../../provision/release/unit-templates.ts'
 import { fakeProgram, smallCheckout, type SmallCheckout } from '../../support/small-checkout.ts'
 
 let folder: string
@@ -134,6 +135,17 @@ test('a release is built once, and again when any of its files changes', async (
   expect(second.cached).toBe(false)
   expect(second.id).not.toBe(first.id)
   expect(second.etcdSha256).toBe(first.etcdSha256)
+})
+
+test("a reworded comment in a unit changes neither the release nor the unit's text", async () => {
+  const unit = path.join(checkout.root, 'systemd/quorum.service')
+  const texts = []
+  for (const comment of ['# One wording.\n', '# Another wording,\n# in two lines.\n']) {
+    writeFileSync(unit, `${comment}[Unit]\n${comment}Description=etcd\n`)
+    texts.push([(await build()).id, unitTemplate('quorum.service', checkout.root)])
+  }
+  expect(texts[0]).toEqual([expect.any(String), '[Unit]\nDescription=etcd\n'])
+  expect(texts[1]).toEqual(texts[0])
 })
 
 test('git ignores the cache', async () => {

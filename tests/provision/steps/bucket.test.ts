@@ -11,13 +11,7 @@ import { scheduleOf } from '../../../provision/apply/schedule.ts'
 import { refuseUnusable } from '../../../provision/cluster/bucket-guards.ts'
 import { parseClusterFile, type ClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
 import { ROLE_LOGIN_FILE } from '../../../provision/cluster-file/security.ts'
-import {
-  BROKER_UNIT,
-  BUCKET_PROGRAM,
-  HOME,
-  LOG_FOLDER,
-  READABLE,
-} from '../../../provision/commands/host-layout.ts'
+import { BROKER_UNIT, LOG_FOLDER, READABLE } from '../../../provision/commands/host-layout.ts'
 import { refuseLostBucket } from '../../../provision/apply/lost-bucket.ts'
 import { wantedBucket as afterOptions } from '../../../provision/local/bucket-local.ts'
 import { answer, type AskBucket } from '../../../provision/on-host/bucket-requests.ts'
@@ -157,17 +151,14 @@ test('a tiered topic keeps its bucket, also in a rollback', async () => {
   for (const { entries } of trial.machines) entries.set(`${LOG_FOLDER}/meta.properties`, EMPTY)
   const change = (settings = {}) =>
     refuseLostBucket(trial.hosts({ settings }), [new Map([['bucket.url', URL]])])
-  expect(await change()).toBe(URL)
+  await change()
   trial.fate.topics.set('orders', [[1, 2, 3]])
   trial.fate.securityKeys = () => [
     [topicConfigKey('orders'), encodeConfigs(new Map([['remote.storage.enable', 'true']]))],
   ]
-  for (const run of [change, () => trial.rollBack()])
-    await expect(run()).rejects.toThrow('are tiered: orders')
+  await expect(change()).rejects.toThrow('are tiered: orders')
   await expect(change({ 'bucket.url': `${URL}-2` })).rejects.toThrow('lacks records of tiered topics')
 
-  trial.fate.topics.clear()
-  for (const { entries } of trial.machines) entries.set(`${HOME}/releases/r1/${BUCKET_PROGRAM}`, EMPTY)
   await trial.rollBack()
   expect(trial.machine(1).processes.get(BROKER_UNIT)!.settings).toContain(`bucket.url=${URL}`)
 })

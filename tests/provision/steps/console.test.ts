@@ -9,12 +9,7 @@ import { refreshCompanions, type Refresh } from '../../../provision/apply/compan
 import { differencesOf } from '../../../provision/apply/look.ts'
 import { wantedSecurity } from '../../../provision/apply/wanted-security.ts'
 import { isVouchedFor } from '../../../provision/certificates/host-certificates.ts'
-import {
-  CONSOLE_FILES,
-  CONSOLE_PROGRAM,
-  CONSOLE_UNIT,
-  HOME,
-} from '../../../provision/commands/host-layout.ts'
+import { CONSOLE_FILES, CONSOLE_UNIT } from '../../../provision/commands/host-layout.ts'
 import type { Difference } from '../../../provision/plan/difference.ts'
 import { secretName } from '../../../provision/secrets/service-secrets.ts'
 import { CONSOLE_UNIT_FILE } from '../../../provision/steps/console.ts'
@@ -30,7 +25,6 @@ const PLAIN = { consoles: consolesWith() }
 const ALERTS = { alerts: { channels: { ops: { kind: 'slack', secret: 'hook' } } } }
 const HOOK = secretName('channels', 'hook')
 const NOTHING = { changes: [], deeds: [] }
-const PROGRAM = `${HOME}/current/${CONSOLE_PROGRAM}`
 const A_FILE = { kind: 'file', text: '', owner: 'root:root', mode: '0644' } as const
 
 const textOn = (trial: ProvisioningTrial, id: number, path: string): string =>
@@ -54,9 +48,8 @@ async function secure(): Promise<[ProvisioningTrial, Wanted]> {
   return [trial, wanted]
 }
 
-/** Only these hosts take part, and their release has a console. */
+/** Only these hosts take part. */
 function refresh(trial: ProvisioningTrial, how: Refresh, ids = [1, 2, 3]): Promise<Difference[]> {
-  for (const { entries } of trial.machines) entries.set(PROGRAM, A_FILE)
   const nodes = trial.hosts().filter(({ inventory }) => ids.includes(inventory.id))
   return refreshCompanions(
     nodes,
@@ -231,21 +224,5 @@ describe('a verb that applies no edit of cluster.yaml', () => {
       expect.objectContaining({ what: 'restarted console.service' }),
     )
     expect(settingsOn(trial).alerts.channels).toEqual(ALERTS.alerts.channels)
-  })
-
-  test('installs a console only if it is asked to', async () => {
-    const trial = await provisioned()
-    expect(await refresh(trial, {})).toEqual([])
-    await refresh(trial, { installs: true })
-    expect(await trial.apply(PLAIN)).toMatchObject(NOTHING)
-  })
-
-  test('removes the unit for a release without a console, and keeps the key for the next upgrade', async () => {
-    const trial = await provisioned(PLAIN)
-    const before = secretsOn(trial)
-    await refreshCompanions(trial.hosts(), { inventory: PLAIN.consoles }, trial.options())
-    expect(running(trial)).toEqual([false, false, false])
-    await refresh(trial, { installs: true })
-    expect([running(trial), secretsOn(trial)]).toEqual([[true, true, true], before])
   })
 })

@@ -5,13 +5,12 @@ import { carryOut, lookAtAll } from '../../../provision/apply/apply.ts'
 import type { ClusterView } from '../../../provision/cluster/cluster-view.ts'
 import { parseClusterFile, type ClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
 import { brokerSettingsOf, ROLE_LOGIN_FILE } from '../../../provision/cluster-file/security.ts'
-import { BROKER_UNIT, CONFIG_FILES, HOME } from '../../../provision/commands/host-layout.ts'
+import { BROKER_UNIT, CONFIG_FILES } from '../../../provision/commands/host-layout.ts'
 import { lookForReadable, runOnce } from '../../../provision/commands/key-services.ts'
 import type { Command } from '../../../provision/commands/shell.ts'
 import type { Pending } from '../../../provision/plan/difference.ts'
 import { HostError } from '../../../provision/ssh/host-errors.ts'
 import type { RunOptions } from '../../../provision/ssh/host.ts'
-import { SIGNS } from '../../../provision/release/features.ts'
 import { AWS_LOGIN_SERVICE, AWS_LOGIN_TIMER, checkKmsKeys } from '../../../provision/steps/key-services.ts'
 import { same, valuesOf } from '../../support/machine-in-memory.ts'
 import { NODES, provisioned, ProvisioningTrial } from '../../support/provisioning-trial.ts'
@@ -117,7 +116,6 @@ test('a rollback keeps the login that brokers have got since the upgrade', async
   const trial = await provisioned()
   await trial.upgrade({ releaseId: 'r2' })
   await trial.apply({ releaseId: 'r2', settings: OWN_LOGIN })
-  for (const { entries } of trial.machines) entries.set(`${HOME}/releases/r1/${SIGNS['topic-keys']}`, FILE)
   await trial.rollBack()
   const { current, entries } = trial.machine(1)
   expect(current).toBe('r1')

@@ -3,13 +3,13 @@ import { parseClusterFile } from '../../../provision/cluster-file/cluster-file.t
 import { inventoryFromClusterFile } from '../../../provision/cluster-file/inventory.ts'
 import { settingProblem } from '../../../provision/cluster-file/rules.ts'
 import { logFoldersIn } from '../../../provision/commands/data-disks.ts'
-import { BROKER_UNIT, CONFIG_FILES, HOME, READABLE } from '../../../provision/commands/host-layout.ts'
+import { BROKER_UNIT, CONFIG_FILES, READABLE } from '../../../provision/commands/host-layout.ts'
 import { parseProperties } from '../../../common/properties/properties-file.ts'
 import type { Node } from '../../../provision/hosts/node.ts'
 import { planNode, type NodePlan } from '../../../provision/plan/plan.ts'
-import { unitTemplates } from '../../../provision/plan/unit-templates.ts'
+import { unitTemplates } from '../../../provision/release/unit-templates.ts'
 import { lookAtDevice } from '../../../provision/steps/device.ts'
-import { refuseOtherDisks, SIGN_OF_DISKS, withPresentDisks } from '../../../provision/steps/kept-disks.ts'
+import { withPresentDisks } from '../../../provision/steps/kept-disks.ts'
 import { lookAtKernel } from '../../../provision/steps/kernel.ts'
 import { lookForLeavingDisks } from '../../../provision/steps/leaving-disks.ts'
 import { findings, survey } from '../../../provision/steps/preflight.ts'
@@ -17,7 +17,7 @@ import { unitFileOf } from '../../../provision/steps/units.ts'
 import { provisioned } from '../../support/provisioning-trial.ts'
 import { ScriptedHost } from '../../support/scripted-host.ts'
 
-const templates = await unitTemplates()
+const templates = unitTemplates()
 const FILE = { name: 'b', path: 'cluster.yaml' }
 
 function nodeWith(disks: string, ...answers: readonly [RegExp, string][]): Node & { host: ScriptedHost } {
@@ -195,23 +195,15 @@ describe('an earlier release', () => {
   test.each([
     [one, two],
     [two, one],
-  ])('gets the present disks only if it knows several', async (kept, present) => {
+  ])('gets the present disks', async (kept, present) => {
     const trial = await provisioned()
     const [node, { entries }] = [trial.hosts()[0]!, trial.machine(1)]
     const put = (path: string, text: string): unknown =>
       entries.set(path, { kind: 'file', text, ...READABLE })
     put(CONFIG_FILES[BROKER_UNIT], present.serverProperties)
     put(unitFileOf(BROKER_UNIT), present.units[BROKER_UNIT])
-    const back = (): ReturnType<typeof withPresentDisks> =>
-      withPresentDisks(node, 'r0', kept, present.settings)
-    await expect(back()).rejects.toThrow('release r0 supports only one data disk')
-    put(`${HOME}/releases/r0/${SIGN_OF_DISKS}`, '')
-    const { serverProperties, units } = await back()
+    const { serverProperties, units } = await withPresentDisks(node, kept, present.settings)
     expect(logFoldersIn(parseProperties(serverProperties))).toEqual(logFoldersIn(present.settings))
     expect(units).toEqual(present.units)
-  })
-
-  test('is refused if its plan leaves a disk out', () => {
-    expect(() => refuseOtherDisks('r0', [{ ...one, node: two.node }])).toThrow('node 1 has several')
   })
 })

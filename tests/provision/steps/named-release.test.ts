@@ -4,13 +4,12 @@ import { cp, readFile, readdir, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import { namedRelease, type ChosenRelease } from '../../../provision/steps/named-release.ts'
-import { FEATURES_FILE, SIGNS } from '../../../provision/release/features.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../../../provision/commands/host-layout.ts'
 import { planNode, type ClusterSettings } from '../../../provision/plan/plan.ts'
 import type { Answer } from '../../../provision/on-host/plan-program.ts'
 import { archiveOf } from '../../../provision/release/release.ts'
 import type { Node } from '../../../provision/hosts/node.ts'
-import { unitTemplates } from '../../../provision/plan/unit-templates.ts'
+import { unitTemplates } from '../../../provision/release/unit-templates.ts'
 import { ScriptedHost } from '../../support/scripted-host.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { archived } from '../release/archived.ts'
@@ -36,10 +35,7 @@ type Answers = readonly (readonly [RegExp, string])[]
 function nodeThat(answers: Answers): Node & { readonly host: ScriptedHost } {
   const inventory = { ...NODE, name: 'b-1', sshHost: NODE.address, sshPort: 22, sshUser: 'u', hostKeys: [] }
   return {
-    host: new ScriptedHost([
-      [new RegExp([FEATURES_FILE, ...Object.values(SIGNS)].join('|')), 'absent'],
-      ...answers,
-    ]),
+    host: new ScriptedHost(answers),
     inventory,
   }
 }
@@ -86,46 +82,23 @@ test('a missing release is fetched once from another host, and refused if altere
 
 test('a release that no host has is taken from the archive on this machine', async () => {
   const cache = newPath('ours')
-  const id = await archived(cache, { 'provision/on-host/plan-program.ts': PROGRAM })
+  const id = await archived(cache, {
+    'provision/on-host/plan-program.ts': PROGRAM,
+    'package.json': '{ "version": "0.6.0" }',
+  })
   const chosen = await namedRelease(id, [lacks()], options(cache))
   expect(await planOf(chosen, lacks())).toMatchObject({ node: NODE, ...THEIRS[0] })
 })
 
-test('a release says whether it lacks topic keys', async () => {
+test('a release before the last one is refused, on a host and in the archive on this machine', async () => {
   const cache = newPath('ours')
-  const lacksKeys = async (file: string): Promise<boolean> =>
-    (
-      await namedRelease(await archived(cache, { [file]: '' }), [lacks()], options(cache))
-    ).release.lacks!.includes('topic-keys')
-  expect([await lacksKeys('broker/main.ts'), await lacksKeys(SIGNS['topic-keys'])]).toEqual([true, false])
-})
-
-test('a release that exists nowhere is refused, with the command to type', async () => {
-  await expect(namedRelease('r1', [lacks()], options(newPath('ours')))).rejects.toThrow(
-    /names release r1, but it is neither on a host nor in [^]*Nothing was changed[^]*-- upgrade/,
-  )
-})
-
-test('a release that is too old to plan settings keeps those on the host', async () => {
-  const cache = newPath('ours')
-  const id = await archived(cache, { 'broker/main.ts': 'main' })
-  const plan = planNode(NODE, SETTINGS, { id, etcdSha256: 'e' }, await unitTemplates())
-  const node = nodeThat([
-    [/VERIFIED/, `${id} absent 1000`],
-    [/back-to/, `${id}\n-\n${id}`],
-    [/server.properties/, `${plan.serverProperties}old.key=1\n`],
-    [/quorum.json/, plan.quorumConfig],
-    [/broker.service/, plan.units[BROKER_UNIT]],
-    [/quorum.service/, plan.units[QUORUM_UNIT]],
+  const host = nodeThat([
+    [/VERIFIED/, 'r1 present 1000'],
+    [/package.json/, '{ "version": "0.5.0" }'],
   ])
-  const lines: string[] = []
-  const report = (line: string): void => void lines.push(line)
-  const kept = await planOf(await namedRelease(id, [node], { ...options(cache), report }), node)
-  expect(lines.join()).toMatch(/too old to say which settings and units it needs, so they stay unchanged/)
-  expect(kept).toMatchObject({
-    digests: plan.digests,
-    serverProperties: `${plan.serverProperties}old.key=1\n`,
-  })
+  await expect(namedRelease('r1', [host], options(cache))).rejects.toThrow('r1 (version 0.5.0) is too old')
+  const id = await archived(cache, { 'package.json': '{}' })
+  await expect(namedRelease(id, [lacks()], options(cache))).rejects.toThrow('(version 0.1 to 0.4) is too old')
 })
 
 test('the planning program of a release gives the same plan as its checkout', async () => {
@@ -145,7 +118,7 @@ test('the planning program of a release gives the same plan as its checkout', as
     NODE,
     SETTINGS,
     { id: 'r1', etcdSha256: 'e1' },
-    await unitTemplates(),
+    unitTemplates(),
   )
   expect(JSON.parse(said)).toEqual([{ serverProperties, quorumConfig, units }])
 })

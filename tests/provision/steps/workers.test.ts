@@ -4,14 +4,9 @@ import { jest } from '@jest/globals'
 import { refreshCompanions, type Refresh } from '../../../provision/apply/companions.ts'
 import { differencesOf } from '../../../provision/apply/look.ts'
 import { wantedSecurity } from '../../../provision/apply/wanted-security.ts'
-import {
-  CONNECT_FILES,
-  CONNECT_PLUGINS,
-  CONNECT_PROGRAM,
-  CONNECT_UNIT,
-  HOME,
-} from '../../../provision/commands/host-layout.ts'
+import { CONNECT_FILES, CONNECT_PLUGINS, CONNECT_UNIT } from '../../../provision/commands/host-layout.ts'
 import { UNIT_FOLDER } from '../../../provision/commands/units.ts'
+import { workerInstaller } from '../../../provision/steps/workers.ts'
 import { secretName } from '../../../provision/secrets/service-secrets.ts'
 import {
   CLUSTER_FILE,
@@ -37,9 +32,7 @@ const apply = async (connectors?: object): Promise<string[]> =>
   (await trial.apply(await wanting(connectors))).changes.map(({ what }) => what)
 const running = (): number => trial.machines.filter(({ processes }) => processes.has(CONNECT_UNIT)).length
 
-async function refresh(how: Refresh = {}, hasConnect = true): Promise<void> {
-  if (hasConnect)
-    for (const { entries } of trial.machines) entries.set(`${HOME}/current/${CONNECT_PROGRAM}`, A_FILE)
+async function refresh(how: Refresh = {}): Promise<void> {
   await refreshCompanions(trial.hosts(), { inventory: consolesWith() }, trial.options(), {
     ...how,
     only: 'connect',
@@ -57,6 +50,17 @@ test('without the keys nothing changes, not even if another program has the unit
   trial.machine(1).entries.set(`${UNIT_FOLDER}/${CONNECT_UNIT}`, A_FILE)
   expect(await apply()).toEqual([])
   await expect(apply({})).rejects.toThrow('another program has the unit connect.service')
+})
+
+test('a reworded label of a file restarts no worker', async () => {
+  await apply({ a: sink('orders') })
+  const files = workerInstaller.files.bind(workerInstaller)
+  const reworded = jest
+    .spyOn(workerInstaller, 'files')
+    .mockImplementation((...given) => files(...given).map((file) => ({ ...file, shownAs: 'other words' })))
+  expect(await apply({ a: sink('orders') })).toEqual([])
+  expect(reworded).toHaveBeenCalled()
+  reworded.mockRestore()
 })
 
 test('a new cluster gets workers and connectors, and a second run changes nothing', async () => {
@@ -121,21 +125,6 @@ test('stopped workers start, and the same run brings their connectors up to date
   for (const { processes } of trial.machines) processes.delete(CONNECT_UNIT)
   await apply({ b: sink('orders') })
   expect([running(), ...present.keys()]).toEqual([3, 'b'])
-})
-
-test('a connector that the workers refuse does not hold up the next', async () => {
-  expect(await apply({ refused: sink('orders'), b: sink('orders') })).not.toContain(
-    'created the connector refused',
-  )
-  expect([...present.keys()]).toEqual(['b'])
-})
-
-test('a release without Connect has no workers, and the next one brings them back', async () => {
-  await apply({ a: sink('orders') })
-  await refresh({}, false)
-  expect(running()).toBe(0)
-  await refresh()
-  expect(await apply({ a: sink('orders') })).toEqual([])
 })
 
 test('a replaced host gets its worker and plugins from the others, and a plugin that is dropped goes', async () => {

@@ -2,7 +2,6 @@
  * Programs that start right after `add-user`, with the rights and topics of release 0.4 and of this checkout. Each program sends the
  * requests of the client that it is named after. compat/applications/journey.test.ts runs the real frameworks.
  */
-import path from 'node:path'
 
 import { jest } from '@jest/globals'
 
@@ -27,7 +26,6 @@ import { differencesFrom } from '../../../provision/users/differences.ts'
 import { addUser } from '../../../provision/users/manage.ts'
 import type { Client } from '../../../provision/users/snippets.ts'
 import type { UserCluster } from '../../../provision/users/user-cluster.ts'
-import { unpackFormerRelease } from '../../support/former-release.ts'
 import { InProcessCluster } from '../../support/in-process-cluster.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 
@@ -37,13 +35,6 @@ const newPath = tempFolder()
 const PASSWORD = 'secret'
 const REFUSED = 'TOPIC_AUTHORIZATION_FAILED'
 const CHANGELOG = 'changelog__app--input--default'
-let formerAddUser: typeof addUser
-
-beforeAll(async () => {
-  const folder = newPath('0.4')
-  unpackFormerRelease(folder, 'f7c6d63b')
-  formerAddUser = (await import(path.join(folder, 'provision/users/manage.ts'))).addUser
-})
 
 /** One broker. The operator's listener needs no login. */
 async function startCluster({ autoCreates = true, text = 'users: {}\n' } = {}) {
@@ -150,14 +141,13 @@ const PREFIX = { write: ['ord*'], read: ['ord*'] }
 
 /** Returns the error of the program, or the cleanup policy of `orders`. */
 async function outcome(
-  add: typeof addUser,
   { client = 'java', ...entry }: Options,
   program: Program,
   autoCreates: boolean,
 ): Promise<string> {
   const { users, operator, app } = await startCluster({ autoCreates })
-  const { remarks = [] } = await add(users, 'app', entry, { client, password: PASSWORD })
-  // `apply` of this checkout neither grants nor revokes anything, whichever release has added the user.
+  const { remarks = [] } = await addUser(users, 'app', entry, { client, password: PASSWORD })
+  // `apply` of this checkout neither grants nor revokes anything.
   expect(differencesFrom(users.file, await users.image(), true)).toEqual([])
   try {
     await program(app, operator)
@@ -169,36 +159,26 @@ async function outcome(
   return remarks.some((remark) => remark.startsWith('Warning: orders')) ? `${policy}, warned` : policy
 }
 
-type Row = [name: string, options: Options, program: Program, former: string, today: string]
+type Row = [name: string, options: Options, program: Program, expected: string]
 
 describe.each([true, false])('with auto.create.topics.enable=%s', (autoCreates) => {
-  const rsyslog: Row = ['a producer with a prefix', PREFIX, produces(true), REFUSED, 'delete']
+  const rsyslog: Row = ['a producer with a prefix', PREFIX, produces(true), 'delete']
   test.each<Row>([
-    ['a producer', NAMED, produces(true), 'delete', 'delete, warned'],
-    ['a producer that asks for no creation', NAMED, produces(false), 'delete', 'delete, warned'],
-    ['the same, beside a prefix', { write: ['ord*', 'orders'] }, produces(false), 'delete', 'delete, warned'],
-    ['a consumer that starts first, like Flink', NAMED, consumesFirst, 'delete', 'delete, warned'],
-    ['kafka-configs', NAMED, configures, 'compact', 'compact, warned'],
-    ['CreateTopics', NAMED, (app) => declares(app), REFUSED, REFUSED],
-    [
-      'CreateTopics with --create',
-      { ...NAMED, create: ['orders'] },
-      (app) => declares(app),
-      REFUSED,
-      'compact',
-    ],
-    ['Spring', NAMED, spring, 'delete', 'delete, warned'],
-    ['Spring with --client', { ...NAMED, client: 'spring' }, spring, 'delete', 'compact'],
-    ['Spring with --create', { ...NAMED, create: ['ord*'] }, spring, 'delete', 'compact'],
-    ['Spring with a prefix', PREFIX, spring, REFUSED, 'compact'],
-    ['Quix with --client', { write: ['orders'], read: ['input'], client: 'quix' }, quix, REFUSED, 'compact'],
+    ['a producer', NAMED, produces(true), 'delete, warned'],
+    ['a producer that asks for no creation', NAMED, produces(false), 'delete, warned'],
+    ['the same, beside a prefix', { write: ['ord*', 'orders'] }, produces(false), 'delete, warned'],
+    ['a consumer that starts first, like Flink', NAMED, consumesFirst, 'delete, warned'],
+    ['kafka-configs', NAMED, configures, 'compact, warned'],
+    ['CreateTopics', NAMED, (app) => declares(app), REFUSED],
+    ['CreateTopics with --create', { ...NAMED, create: ['orders'] }, (app) => declares(app), 'compact'],
+    ['Spring', NAMED, spring, 'delete, warned'],
+    ['Spring with --client', { ...NAMED, client: 'spring' }, spring, 'compact'],
+    ['Spring with --create', { ...NAMED, create: ['ord*'] }, spring, 'compact'],
+    ['Spring with a prefix', PREFIX, spring, 'compact'],
+    ['Quix with --client', { write: ['orders'], read: ['input'], client: 'quix' }, quix, 'compact'],
     ...(autoCreates ? [rsyslog] : []),
-  ])('%s', async (_name, options, program, former, today) => {
-    const { create: _create, client: _client, ...formerOptions } = options
-    expect({
-      former: await outcome(formerAddUser, formerOptions, program, autoCreates),
-      today: await outcome(addUser, options, program, autoCreates),
-    }).toEqual({ former, today })
+  ])('%s', async (_name, options, program, expected) => {
+    expect(await outcome(options, program, autoCreates)).toBe(expected)
   })
 })
 

@@ -488,8 +488,13 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
   ],
   [
     'release-old',
-    facts(host({ version: '0.5.0', releasedOn: '2026-05-25' })),
-    { severity: 'notice', problem: 'release 3f2a91c8d0e1 (version 0.5.0) is 180 days old' },
+    facts(host({ version: '0.6.0', releasedOn: '2026-05-25' })),
+    { severity: 'notice', problem: 'release 3f2a91c8d0e1 (version 0.6.0) is 180 days old' },
+  ],
+  [
+    'release-too-old',
+    facts(host({ version: '0.5.0' })),
+    { severity: 'notice', command: expect.stringMatching(/upgrade --accept-unavailable.*commit 73a5058a/) },
   ],
   [
     'disk-nearly-full',

@@ -1,30 +1,18 @@
-/**
- * This release takes over hosts that the first release provisioned, and secures them step by step, while clients write and read.
- * The tests build on each other.
- */
-import { execa } from 'execa'
-
-import { upgradeHosts } from '../../provision/apply/upgrade.ts'
+/** Hosts without security are secured step by step, while clients write and read. The tests build on each other. */
 import { BROKER_UNIT } from '../../provision/commands/host-layout.ts'
 import { plan } from '../../provision/verbs/plan.ts'
-import { rollback } from '../../provision/verbs/rollback.ts'
 import { secure } from '../../provision/verbs/secure.ts'
 import { addUser } from '../../provision/verbs/users.ts'
 import { kcat as kcatProgram } from '../setup/kcat.ts'
-import { unpackFormerRelease } from '../support/former-release.ts'
 import type { Login } from '../support/ledger.ts'
 import { both, describeWith } from '../support/requires.ts'
-import { tempFolder } from '../support/temp-folder.ts'
 import { underTraffic } from '../support/traffic.ts'
 import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
 import { waitUntil } from '../support/wait-until.ts'
 
-const newPath = tempFolder()
-
-await describeWith(both(hostsWithEtcd, kcatProgram), 'hosts of the first release', ([needed, kcat]) => {
+await describeWith(both(hostsWithEtcd, kcatProgram), 'hosts without security', ([needed, kcat]) => {
   const used = useHosts(needed, { bare: true, stock: true })
 
-  const former = newPath('former-release')
   const runSecure = async (options: Parameters<typeof secure.perform>[1]) =>
     secure.perform(await used.trial.placeOfFile(), options)
   const takesPlainText = (): Promise<boolean> =>
@@ -39,38 +27,12 @@ await describeWith(both(hostsWithEtcd, kcatProgram), 'hosts of the first release
     expect((await plan.perform(place, {})).json).toMatchObject({ security, differences: [], services: [] })
   }
 
-  test('are upgraded without a failed send or a lost record, and kafka keeps sudo', async () => {
-    used.trial.keys = {}
-    unpackFormerRelease(former)
-    await execa(process.execPath, used.trial.commandLineOf(former))
+  beforeAll(async () => {
+    used.trial.keys = { security: 'none', broker: { processes: 1 } }
+    await used.trial.provision()
     await used.openLedger()
     await used.ledger.write(1_000)
-    used.ledger.startWriting()
-    const { changes, deeds } = await upgradeHosts(used.trial.target(), used.trial.place())
-    await used.ledger.stopWriting()
-    expect(deeds.length).toBeGreaterThan(0)
-    const rest = await used.trial.provision()
-    expect(rest.restarted).toEqual([])
-    expect(
-      [...changes, ...rest.changes]
-        .map(({ what }) => what)
-        .filter((what) => /user|sudo|home of|\.pem/.test(what)),
-    ).toEqual([])
-    expect(used.ledger.failures).toEqual([])
-    expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
-    expect((await used.trial.waitUntilHealthy()).problems).toEqual([])
-    expect(await used.trial.onHost(1, 'runuser -u kafka -- sudo -n id -un')).toBe('root')
-    expect(await used.trial.provision()).toMatchObject({ changes: [], started: [], restarted: [] })
-  })
-
-  test('refuse the first kit from then on', async () => {
-    const before = await used.trial.invocations(BROKER_UNIT)
-    const { exitCode, stderr } = await execa(process.execPath, used.trial.commandLineOf(former), {
-      reject: false,
-    })
-    expect([exitCode, stderr]).toEqual([1, expect.stringContaining('a newer brokerkit manages this cluster')])
-    expect(await used.trial.invocations(BROKER_UNIT)).toEqual(before)
-  })
+  }, 600_000)
 
   test('secure is killed after each step, and plain clients keep working', async () => {
     await used.client.createTopic('plain', { partitions: 3 })
@@ -83,13 +45,10 @@ await describeWith(both(hostsWithEtcd, kcatProgram), 'hosts of the first release
     await expectMode('optional')
   })
 
-  test('--require names the plain clients, and a rollback to the first release is refused', async () => {
+  test('--require names the plain clients', async () => {
     const refusal = await runSecure({ require: true }).catch(String)
     for (const kind of ['kafkajs', 'platformatic', 'kcat']) expect(refusal).toContain(`plain-${kind}`)
     for (const { address } of used.trial.hosts) expect(refusal).not.toContain(`${address} `)
-    await expect(rollback.perform(await used.trial.placeOfFile(), {})).rejects.toThrow(
-      'has no TLS, authentication or ACLs',
-    )
   })
 
   test('--require and --allow-plain are killed after each step, and clients with a login keep working', async () => {
