@@ -20,8 +20,8 @@ export interface DirectoryEvidence {
 
 export interface NodeEvidence {
   readonly node: number
-  /** The ids of the brokers that the node starts. Missing if its release knows only one broker a node. */
-  readonly brokers?: readonly number[]
+  /** The ids of the brokers that the node starts. */
+  readonly brokers: readonly number[]
   readonly directories: readonly DirectoryEvidence[]
 }
 

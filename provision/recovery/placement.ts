@@ -6,27 +6,18 @@ import { nodeOfBroker } from '../../common/broker-ids.ts'
 import type { NodeEvidence, Replica } from '../on-host/evidence.ts'
 import { bestLogs, type BestLogs } from './best-logs.ts'
 
-/** The brokers that a node starts. */
-export function brokersOf({ node, brokers = [node] }: NodeEvidence): readonly number[] {
-  return brokers
-}
-
 export class Placement {
   readonly #nodes: readonly number[]
   /** The node of each broker whose log directories were read. */
   readonly #nodeOf: ReadonlyMap<number, number>
   readonly #starting: ReadonlySet<number>
-  /** The nodes whose release reads the folders of all brokers. */
-  readonly #readWhole: readonly number[]
 
   constructor(nodes: readonly NodeEvidence[]) {
     this.#nodes = nodes.map(({ node }) => node)
-    this.#readWhole = nodes.flatMap(({ node, brokers }) => (brokers === undefined ? [] : [node]))
-    this.#starting = new Set(nodes.flatMap(brokersOf))
+    this.#starting = new Set(nodes.flatMap(({ brokers }) => brokers))
     this.#nodeOf = new Map(
-      nodes.flatMap((evidence) => {
-        const { node, directories } = evidence
-        const ids = [...brokersOf(evidence), ...directories.flatMap(({ broker }) => broker ?? [])]
+      nodes.flatMap(({ node, brokers, directories }) => {
+        const ids = [...brokers, ...directories.flatMap(({ broker }) => broker ?? [])]
         return ids.map((id) => [id, node] as const)
       }),
     )
@@ -89,7 +80,7 @@ export class Placement {
    */
   #heirOf(broker: number, isMoving: boolean): number {
     if (this.#starting.has(broker)) return broker
-    return this.#nodeOf.get(broker) ?? (isMoving ? nodeOfBroker(broker, this.#readWhole) : broker)
+    return this.#nodeOf.get(broker) ?? (isMoving ? nodeOfBroker(broker, this.#nodes) : broker)
   }
 }
 

@@ -36,7 +36,6 @@ import { describeReport, reportOf, type RecoveryReport } from './describe.ts'
 import { beginQuorum, settleLater, type FreshQuorum } from './fresh-quorum.ts'
 import { newToken } from '../plan/quorum-token.ts'
 import { gather, type Gathered, type Source } from './gather.ts'
-import { brokersOf } from './placement.ts'
 import { rebuild, type Rebuilt } from './rebuild.ts'
 import { restoredAccess } from './restored-access.ts'
 import { keysOfLogs, restoredKeys } from './restored-keys.ts'
@@ -347,7 +346,7 @@ function problemsOf({ image }: ClusterView, { nodes }: Gathered): string[] {
     ...nodes.map(({ node }) => node),
     ...topics.flatMap(({ partitions }) => partitions.flatMap(({ replicas }) => replicas)),
   ])
-  const started = nodes.flatMap(brokersOf)
+  const started = nodes.flatMap(({ brokers }) => brokers)
   const absent = started
     .filter((id) => needed.has(id) && !image.brokers.has(id))
     .map((id) => `broker ${id} is not registered in the quorum`)

@@ -16,16 +16,14 @@ import {
 import { expiryWarnings } from '../certificates/expiry.ts'
 import { certificatesIn, firstCertificate } from '../../common/runtime/pem.ts'
 import { sealed, type FoundCertificates } from '../commands/certificates.ts'
-import { putFile, readFile } from '../commands/files.ts'
+import { putFile } from '../commands/files.ts'
 import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Pending } from '../plan/difference.ts'
 import { HostError } from '../ssh/host-errors.ts'
-import type { Host } from '../ssh/host.ts'
 import {
   CERTIFICATES_FOLDER,
   CERTIFICATE_FILES,
-  CONFIG_FILES,
   QUORUM_UNIT,
   READABLE,
   USER,
@@ -55,7 +53,6 @@ export interface CertificatesLook {
 /** Throws HostError if a certificate is missing and cannot be issued here, or if the host trusts another authority. */
 export async function lookAtCertificates(host: CertifiedHost, nowMs: number): Promise<CertificatesLook> {
   const found = await readHostCertificates(host)
-  if (found.trust === undefined) await refusePlainQuorum(host.host)
   const other = otherAuthority(host, found)
   if (other !== undefined) throw new HostError(other)
   const pending = [
@@ -180,15 +177,4 @@ export async function refuseUntrusted(authority: Authority, peers: readonly Node
 
 export function withoutKey({ file }: Pick<Authority, 'file'>): string {
   return `The key of the CA that the hosts trust is not on this machine (${file}). ${howToGet(file)}`
-}
-
-/** A quorum that was created without TLS knows its members by http URLs. It cannot be switched to TLS while it runs. */
-async function refusePlainQuorum(host: Host): Promise<void> {
-  const { exitCode, stdout } = await host.attempt(readFile(CONFIG_FILES[QUORUM_UNIT]))
-  if (exitCode !== 0 || !stdout.includes('"http://')) return
-  throw new HostError(
-    `${host.name}: its member of the quorum was provisioned without TLS (${CONFIG_FILES[QUORUM_UNIT]}), by a version of ` +
-      `brokerkit from before its first release. Members cannot be switched to TLS one by one. ` +
-      `What to do: docs/runbooks/quorum.md, "It was provisioned without TLS"`,
-  )
 }

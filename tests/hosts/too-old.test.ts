@@ -52,11 +52,11 @@ await describeWith(hostsWithEtcd, 'hosts with a release that is too old', (neede
   })
 
   test('the advised upgrade stops all brokers first, and keeps each acknowledged record', async () => {
-    used.ledger.startWriting()
+    used.ledger.startWriting(100)
     expect(await run('upgrade --accept-unavailable')).toMatch(/✓ stop[^]*✓ brokers/)
     await used.ledger.stopWriting()
-    const records = await used.client.readAll(TOPIC, 0)
-    expect(records).toEqual(expect.arrayContaining([...used.ledger.acknowledged]))
+    expect(used.ledger.failures).toEqual([])
+    expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
     expect(await run('apply')).toContain('0 restarted')
     await run('plan')
     expect(await run('status')).not.toContain('too old')

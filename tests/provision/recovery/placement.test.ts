@@ -121,8 +121,8 @@ test('a move from a broker whose folder was removed since is over, and no loss',
 test('brokers whose folders were not read count as a loss', () => {
   const scene = { logs: { 2: GOOD }, assigned: [1001, 2, 1004, 4] }
   const [first, ...others] = nodesOf(scene)
-  const ofOlderRelease = { node: 1, directories: first!.directories.slice(0, 1) }
-  expect(rebuilt(scene, [ofOlderRelease, ...others]).losses).toEqual([
+  const withOneBroker = { node: 1, brokers: [1], directories: first!.directories.slice(0, 1) }
+  expect(rebuilt(scene, [withOneBroker, ...others]).losses).toEqual([
     expect.stringMatching(/^broker 1001 was not found on node 1, but has replicas of 1 partitions/),
     expect.stringMatching(/^node 4 was not asked/),
   ])

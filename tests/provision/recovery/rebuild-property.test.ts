@@ -150,7 +150,7 @@ class Life {
           partitions: [partition],
           strays: 0,
         }
-        return { node, directories: [directory] }
+        return { node, brokers: [node], directories: [directory] }
       }),
       ...(withSnapshot && {
         snapshot: { clusterId: CLUSTER, takenAt: '', revision: 1, by: 'test', entries },

@@ -34,6 +34,7 @@ function log(
 function node(id: number, partitions: readonly PartitionReading[], more: object = {}): NodeEvidence {
   return {
     node: id,
+    brokers: [id],
     directories: [{ path: '/logs', clusterId: CLUSTER, nodeId: id, partitions, strays: 0, ...more }],
   }
 }
@@ -194,7 +195,7 @@ describe('without a snapshot', () => {
   })
 
   test('rebuild refuses if no node has any logs', () => {
-    const empty = { node: 1, directories: [{ path: '/logs', partitions: [], strays: 0 }] }
+    const empty = { node: 1, brokers: [1], directories: [{ path: '/logs', partitions: [], strays: 0 }] }
     expect(() => rebuild(evidence([empty]))).toThrow(/the metadata cannot be rebuilt/)
   })
 })

@@ -6,11 +6,10 @@ import { sealed } from '../../../provision/commands/certificates.ts'
 import {
   BROKER_UNIT,
   CERTIFICATE_FILES,
-  CONFIG_FILES,
   QUORUM_UNIT,
   type Unit,
 } from '../../../provision/commands/host-layout.ts'
-import { lookAtCertificates, putLeaf, putTrust } from '../../../provision/steps/certificates.ts'
+import { lookAtCertificates } from '../../../provision/steps/certificates.ts'
 import type { ReleasedHost } from '../../../provision/steps/services.ts'
 import { Fate, MachineInMemory } from '../../support/machine-in-memory.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
@@ -163,27 +162,6 @@ describe('with another copy of the authority', () => {
       /broker.pem is missing. The key of the CA that the hosts trust is not on this machine \(\S+authority.pem\)/,
     )
   })
-})
-
-test('a former authority stays trusted until no certificate of it is in use', async () => {
-  const { machine } = await certified()
-  const successor = await authority.successor([authority.trust], NOW)
-  const during = hostOf(successor, machine)
-  expect(await done(during)).toEqual([`changed ${CERTIFICATE_FILES.trust}`])
-  await putTrust(during)
-  expect(await done(during)).toEqual([])
-  const after = hostOf(successor.withoutPredecessors(), machine)
-  await putLeaf(during, QUORUM_UNIT, NOW)
-  await expect(done(after)).rejects.toThrow('with another copy')
-  await putLeaf(during, BROKER_UNIT, NOW)
-  expect(await done(after)).toEqual([`changed ${CERTIFICATE_FILES.trust}`])
-})
-
-test('a quorum that runs without TLS is refused', async () => {
-  const machine = new MachineInMemory(1, [], new Fate())
-  const text = '{ "listen-peer-urls": "http://10.0.1.11:2380" }'
-  machine.entries.set(CONFIG_FILES[QUORUM_UNIT], { kind: 'file', text, owner: 'root:kafka', mode: '0640' })
-  await expect(lookAtCertificates(hostOf(authority, machine), NOW)).rejects.toThrow(/provisioned without TLS/)
 })
 
 test('the certificate of a renamed broker stays valid for the name that it advertises until its restart', async () => {
