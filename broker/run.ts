@@ -7,9 +7,9 @@
  * the broker reports its state to systemd (runtime/service-manager.ts).
  */
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
+import { parsePropertyLines } from '../common/properties/properties-file.ts'
 import type { ObjectStore } from './bucket/object-store.ts'
 import { type Config, loadConfig } from './config/config.ts'
 import { type BrokerSettings, configOf } from './config/node-config.ts'
@@ -26,7 +26,7 @@ import { systemClock } from '../common/runtime/clock.ts'
 import { createLogger, LOG_LEVELS, type Logger, type LogLevel } from '../common/runtime/logger.ts'
 import { openNotifySocket } from '../common/runtime/notify-socket.ts'
 import { FAILED_START_MS, ServiceManager, silenceAllowedMs } from '../common/runtime/service-manager.ts'
-import { decodeText } from '../common/runtime/text-file.ts'
+import { readText } from '../common/runtime/text-file.ts'
 import { openStore } from './metadata/open-store.ts'
 import { quorumCertificates } from './metadata/quorum-certificates.ts'
 import type { MetadataStore } from './metadata/store.ts'
@@ -80,7 +80,7 @@ export function askedLogLevel(): LogLevel {
 
 function readProperties(file: string): string {
   try {
-    return decodeText(readFileSync(file))
+    return readText(file, parsePropertyLines)
   } catch (error) {
     throw new Error(`${file} cannot be read: ${messageOf(error)}`, { cause: error })
   }

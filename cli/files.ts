@@ -1,18 +1,18 @@
 /** Reads the files that a command line names. The readers load only when a tool needs them. */
+import type { ValuesOf } from '../common/runtime/text-file.ts'
 import { ToolError } from './failures.ts'
 
 /** Reads a file in the format of Java's properties. */
 export async function readProperties(file: string): Promise<Map<string, string>> {
-  const { parseProperties } = await import('../common/properties/properties-file.ts')
-  return parseProperties(await readText(file))
+  const { parseProperties, parsePropertyLines } = await import('../common/properties/properties-file.ts')
+  return parseProperties(await readText(file, parsePropertyLines))
 }
 
-/** Reads a text file that the user has named, in any encoding. */
-export async function readText(file: string): Promise<string> {
-  const { decodeText } = await import('../common/runtime/text-file.ts')
-  const { readFileSync } = await import('node:fs')
+/** Reads a text file that the user has named. */
+export async function readText(file: string, valuesOf?: ValuesOf): Promise<string> {
+  const textFile = await import('../common/runtime/text-file.ts')
   try {
-    return decodeText(readFileSync(file))
+    return textFile.readText(file, valuesOf)
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
     if (code === 'ENOENT') throw new ToolError(file, 'java.nio.file.NoSuchFileException')

@@ -60,13 +60,11 @@ function listFileOf(env: Streams['env']): string {
 
 async function readList(file: string): Promise<Map<string, unknown>> {
   if (!existsSync(file)) return new Map()
+  // The failsafe schema keeps every value as text, so a password such as 007 stays as it is.
+  const valuesOf = (text: string): unknown =>
+    parse(text, { schema: 'failsafe', mapAsMap: true, logLevel: 'error' })
   try {
-    // The failsafe schema keeps every value as text, so a password such as 007 stays as it is.
-    const list: unknown = parse(await readText(file), {
-      schema: 'failsafe',
-      mapAsMap: true,
-      logLevel: 'error',
-    })
+    const list = valuesOf(await readText(file, valuesOf))
     if (list instanceof Map || !list) return new Map(list as Map<string, unknown> | null)
   } catch (error) {
     // The parser's message quotes the line, which may have a password.

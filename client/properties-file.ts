@@ -8,12 +8,12 @@ import {
   type Resolvable,
   resolveReferences,
 } from '../common/properties/config-providers.ts'
-import { parseProperties } from '../common/properties/properties-file.ts'
+import { parseProperties, parsePropertyLines } from '../common/properties/properties-file.ts'
 import { decodeText } from '../common/runtime/text-file.ts'
 import { ClientProperties } from './properties.ts'
 
 /**
- * The file may be in UTF-8, UTF-16 or Latin-1, with any line ends. If it sets `config.providers`, references such as
+ * The file may be in UTF-8, or in UTF-16 with a byte order mark, with any line ends. If it sets `config.providers`, references such as
  * `${env:KAFKA_PASSWORD}` are replaced. Throws a ConfigError if the file or a reference cannot be read.
  */
 export function readClientProperties(
@@ -32,7 +32,7 @@ export function readClientProperties(
 
 function textOf(file: string | URL, name: string): string {
   try {
-    return decodeText(readFileSync(file))
+    return decodeText(readFileSync(file), name, parsePropertyLines)
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     const why =

@@ -1,10 +1,9 @@
 /** Reads `--settings FILE`, and the file of secrets that it names. Provisioning writes all fields. A person may leave most out. */
 import { randomBytes } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { ConfigError } from '../common/properties/config-error.ts'
-import { decodeText } from '../common/runtime/text-file.ts'
+import { readText } from '../common/runtime/text-file.ts'
 import { checkAlertSettings, checkChannelSecret } from './alerts/check.ts'
 import { pathOf, SECRETS, SETTINGS } from './settings-shapes.ts'
 import type { ConsoleSecrets, ConsoleSettings, WebSettings } from './settings.ts'
@@ -146,7 +145,7 @@ function jsonIn(file: string): object {
   let json: string
   let value: unknown
   try {
-    json = decodeText(readFileSync(file))
+    json = readText(file)
     value = JSON.parse(json)
   } catch (error) {
     if (!(error instanceof SyntaxError))

@@ -1,13 +1,13 @@
 /** Makes the settings of a console for any Kafka from options and variables. The variables have the names that kafbat UI reads. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 
 import { given } from '../client/properties.ts'
 import { ConfigError } from '../common/properties/config-error.ts'
 import { nearestKey } from '../common/properties/nearest-key.ts'
-import { parseProperties } from '../common/properties/properties-file.ts'
-import { decodeText } from '../common/runtime/text-file.ts'
+import { parseProperties, parsePropertyLines } from '../common/properties/properties-file.ts'
+import { readText } from '../common/runtime/text-file.ts'
 import { ROLES } from './api/rights.ts'
 import { hashPassword } from './http/passwords.ts'
 import { DEFAULTS, newKey, type Setup } from './settings-file.ts'
@@ -225,7 +225,7 @@ function propertiesOf(variables: Variables): Record<string, string> {
 
 function propertiesIn(file: string | undefined): Record<string, string> {
   try {
-    return file === undefined ? {} : Object.fromEntries(parseProperties(decodeText(readFileSync(file))))
+    return file === undefined ? {} : Object.fromEntries(parseProperties(readText(file, parsePropertyLines)))
   } catch (error) {
     throw new ConfigError(`--command-config ${file} cannot be read: ${(error as Error).message}`)
   }

@@ -3,7 +3,7 @@ import { execSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import os from 'node:os'
 
-import { decodeText } from '../common/runtime/text-file.ts'
+import { readText, type ValuesOf } from '../common/runtime/text-file.ts'
 
 const COMMAND_TIMEOUT_MS = 60_000
 
@@ -15,7 +15,7 @@ export interface Machine {
   readonly mounts: readonly string[]
   exists(file: string): boolean
   /** Throws if the file cannot be read. */
-  read(file: string): string
+  read(file: string, valuesOf?: ValuesOf): string
   /** Returns what a shell command prints. Throws if it fails. */
   run(command: string): string
 }
@@ -28,15 +28,14 @@ export function isOnVolume(folder: string, { mounts }: Machine): boolean {
 export const readyFileOf = (root: string): string => `${root}/dev/shm/brokerkit-ready.json`
 
 export function thisMachine(root: string): Machine {
-  const read = (file: string): string => decodeText(readFileSync(file))
   const table = `${root}/proc/self/mountinfo`
-  const rows = existsSync(table) ? read(table).split('\n') : []
+  const rows = existsSync(table) ? readFileSync(table, 'utf8').split('\n') : []
   return {
     root,
     hostname: os.hostname(),
     mounts: rows.flatMap((row) => row.split(' ')[4] ?? []).filter((folder) => folder !== '/'),
     exists: existsSync,
-    read,
+    read: readText,
     run: (command) =>
       execSync(command, { shell: '/bin/bash', encoding: 'utf8', timeout: COMMAND_TIMEOUT_MS }),
   }

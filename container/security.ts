@@ -7,6 +7,7 @@ import { type Config, loadConfig } from '../broker/config/config.ts'
 import { listOf } from '../broker/config/kafka-node.ts'
 import { prefixedKey } from '../broker/config/listener-keys.ts'
 import { usesSasl, usesTls } from '../broker/config/listeners.ts'
+import { pemBlocks } from '../common/runtime/text-file.ts'
 import { isScramMechanism } from '../common/security/scram.ts'
 import type { FirstPassword } from '../broker/security/first-users.ts'
 import { dotted } from './listeners.ts'
@@ -105,10 +106,13 @@ function takeBitnamiStores(settings: Settings, { listeners }: Listeners, machine
     )
   }
   if (type === 'PEM') {
-    settings.set('ssl.keystore.key', readValue(find('kafka.keystore.key'), 'KAFKA_TLS_TYPE', machine))
+    settings.set(
+      'ssl.keystore.key',
+      readValue(find('kafka.keystore.key'), 'KAFKA_TLS_TYPE', machine, pemBlocks),
+    )
     settings.set(
       'ssl.keystore.certificate.chain',
-      readValue(find('kafka.keystore.pem'), 'KAFKA_TLS_TYPE', machine),
+      readValue(find('kafka.keystore.pem'), 'KAFKA_TLS_TYPE', machine, pemBlocks),
     )
   } else {
     settings.set('ssl.keystore.location', find('kafka.keystore.jks'))

@@ -5,7 +5,8 @@
  */
 import { ConfigError } from '../common/properties/config-error.ts'
 import { rowOfSetting } from '../broker/config/listener-keys.ts'
-import { parseProperties } from '../common/properties/properties-file.ts'
+import { parseProperties, parsePropertyLines } from '../common/properties/properties-file.ts'
+import type { ValuesOf } from '../common/runtime/text-file.ts'
 import { readBackslashes } from './backslashes.ts'
 import type { Machine } from './machine.ts'
 
@@ -114,9 +115,9 @@ function entryOf(variable: string, value: string, machine: Machine): [string, st
 }
 
 /** Returns the text of a file without its last line end. `variable` has named the file. */
-export function readValue(file: string, variable: string, machine: Machine): string {
+export function readValue(file: string, variable: string, machine: Machine, valuesOf?: ValuesOf): string {
   try {
-    return machine.read(file).replace(/[\r\n]+$/, '')
+    return machine.read(file, valuesOf).replace(/[\r\n]+$/, '')
   } catch (error) {
     throw new ConfigError(`${variable}: ${file} cannot be read: ${(error as Error).message}`)
   }
@@ -125,7 +126,7 @@ export function readValue(file: string, variable: string, machine: Machine): str
 function mountedSettings(machine: Machine): [string, string][] {
   const texts = MOUNTED_FILES.map((file) => machine.root + file)
     .filter((file) => machine.exists(file))
-    .map((file) => readValue(file, 'the mounted settings', machine))
+    .map((file) => readValue(file, 'the mounted settings', machine, parsePropertyLines))
   const text = texts.find((one) => !one.startsWith(COPY_HEADER)) ?? ''
   return [...parseProperties(text)].filter(([key, value]) => value !== '' || MAY_BE_EMPTY.test(key))
 }

@@ -17,7 +17,7 @@ Kafka, with the same types and defaults unless a description says otherwise. The
 
 ## The file server.properties
 
-The file can be in UTF-8, UTF-16 or Latin-1, with any line endings.
+The file can be in UTF-8, or in UTF-16 with a byte order mark, with any line endings. Latin-1 does no harm in a comment, and is refused in a value.
 
 If a value is invalid, the broker does not start. The error message names the file and the line, and says
 which values are allowed. If a key is unknown, the broker writes a warning to its log, and suggests a known

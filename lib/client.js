@@ -1370,14 +1370,6 @@ var init_log_in = __esm({
   }
 });
 
-// builtin:node:fs
-var require_node_fs = __commonJS({
-  "builtin:node:fs"(exports2, module2) {
-    init_node_20();
-    module2.exports = process.getBuiltinModule("node:fs");
-  }
-});
-
 // builtin:node:path
 var require_node_path = __commonJS({
   "builtin:node:path"(exports2, module2) {
@@ -1386,27 +1378,730 @@ var require_node_path = __commonJS({
   }
 });
 
-// common/runtime/text-file.ts
-function decodeText(bytes) {
-  return decoded(bytes, encodingOf(bytes)).replaceAll(/\r(?!\n)/g, "\n");
-}
-function encodingOf([first, second]) {
-  if (first === void 0 || second === void 0) return "utf-8";
-  if (first === 255 && second === 254 || first !== 0 && second === 0) return "utf-16le";
-  if (first === 254 && second === 255 || first === 0 && second !== 0) return "utf-16be";
-  return "utf-8";
-}
-function decoded(bytes, encoding) {
-  try {
-    return new TextDecoder(encoding, { fatal: encoding === "utf-8" }).decode(bytes);
-  } catch {
-    return Buffer.from(bytes).toString("latin1");
+// builtin:node:fs
+var require_node_fs = __commonJS({
+  "builtin:node:fs"(exports2, module2) {
+    init_node_20();
+    module2.exports = process.getBuiltinModule("node:fs");
   }
+});
+
+// node_modules/@exodus/bytes/fallback/platform.native.js
+function decodePartAddition(a, start, end, m) {
+  let o = "";
+  let i = start;
+  for (const last3 = end - 3; i < last3; i += 4) {
+    const x0 = a[i];
+    const x1 = a[i + 1];
+    const x2 = a[i + 2];
+    const x3 = a[i + 3];
+    o += m[x0];
+    o += m[x1];
+    o += m[x2];
+    o += m[x3];
+  }
+  while (i < end) o += m[a[i++]];
+  return o;
 }
+function decodePartTemplates(a, start, end, m) {
+  let o = "";
+  let i = start;
+  for (const last15 = end - 15; i < last15; i += 16) {
+    const x0 = a[i];
+    const x1 = a[i + 1];
+    const x2 = a[i + 2];
+    const x3 = a[i + 3];
+    const x4 = a[i + 4];
+    const x5 = a[i + 5];
+    const x6 = a[i + 6];
+    const x7 = a[i + 7];
+    const x8 = a[i + 8];
+    const x9 = a[i + 9];
+    const x10 = a[i + 10];
+    const x11 = a[i + 11];
+    const x12 = a[i + 12];
+    const x13 = a[i + 13];
+    const x14 = a[i + 14];
+    const x15 = a[i + 15];
+    o += `${m[x0]}${m[x1]}${m[x2]}${m[x3]}${m[x4]}${m[x5]}${m[x6]}${m[x7]}${m[x8]}${m[x9]}${m[x10]}${m[x11]}${m[x12]}${m[x13]}${m[x14]}${m[x15]}`;
+  }
+  while (i < end) o += m[a[i++]];
+  return o;
+}
+function decode2string(arr, start, end, m) {
+  if (end - start > 3e4) {
+    const concat = [];
+    for (let i = start; i < end; ) {
+      const step = i + 500;
+      const iNext = step > end ? end : step;
+      concat.push(decodePart(arr, i, iNext, m));
+      i = iNext;
+    }
+    const res = concat.join("");
+    concat.length = 0;
+    return res;
+  }
+  return decodePart(arr, start, end, m);
+}
+var Buffer4, haveNativeBuffer, nativeBuffer, isHermes, isDeno, isLE, isNative, nativeDecoder, nativeDecoderLatin1, decodePart;
+var init_platform_native = __esm({
+  "node_modules/@exodus/bytes/fallback/platform.native.js"() {
+    init_node_20();
+    ({ Buffer: Buffer4 } = globalThis);
+    haveNativeBuffer = Buffer4 && !Buffer4.TYPED_ARRAY_SUPPORT;
+    nativeBuffer = haveNativeBuffer ? Buffer4 : null;
+    isHermes = /* @__PURE__ */ (() => !!globalThis.HermesInternal)();
+    isDeno = /* @__PURE__ */ (() => !!globalThis.Deno)();
+    isLE = /* @__PURE__ */ (() => new Uint8Array(Uint16Array.of(258).buffer)[0] === 2)();
+    isNative = (x) => x && (haveNativeBuffer || `${x}`.includes("[native code]"));
+    if (!haveNativeBuffer && isNative(() => {
+    })) isNative = () => false;
+    nativeDecoder = /* @__PURE__ */ (() => isNative(globalThis.TextDecoder) ? new TextDecoder("utf-8", { ignoreBOM: true }) : null)();
+    nativeDecoderLatin1 = /* @__PURE__ */ (() => {
+      if (nativeDecoder) {
+        try {
+          return new TextDecoder("latin1", { ignoreBOM: true });
+        } catch {
+        }
+      }
+      return null;
+    })();
+    decodePart = isHermes ? decodePartTemplates : decodePartAddition;
+  }
+});
+
+// node_modules/@exodus/bytes/fallback/platform.js
+var init_platform = __esm({
+  "node_modules/@exodus/bytes/fallback/platform.js"() {
+    init_node_20();
+    init_platform_native();
+  }
+});
+
+// node_modules/@exodus/bytes/fallback/_utils.js
+function assertU8(arg) {
+  if (arg && arg instanceof Uint8Array) return;
+  throw new TypeError("Expected an Uint8Array");
+}
+var Buffer5, toBuf;
+var init_utils = __esm({
+  "node_modules/@exodus/bytes/fallback/_utils.js"() {
+    init_node_20();
+    init_platform();
+    Buffer5 = /* @__PURE__ */ (() => globalThis.Buffer)();
+    toBuf = (x) => x.byteLength <= 64 && x.BYTES_PER_ELEMENT === 1 ? Buffer5.from(x) : Buffer5.from(x.buffer, x.byteOffset, x.byteLength);
+  }
+});
+
+// node_modules/@exodus/bytes/fallback/latin1.js
+function asciiPrefix(arr) {
+  let p = 0;
+  const length = arr.length;
+  if (length > 64) {
+    const u32start = (4 - (arr.byteOffset & 3)) % 4;
+    for (; p < u32start; p++) if (arr[p] >= 128) return p;
+    const u32length = (arr.byteLength - u32start) / 4 | 0;
+    const u32 = new Uint32Array(arr.buffer, arr.byteOffset + u32start, u32length);
+    let i = 0;
+    for (const last3 = u32length - 3; ; p += 16, i += 4) {
+      if (i >= last3) break;
+      const a = u32[i];
+      const b = u32[i + 1];
+      const c = u32[i + 2];
+      const d = u32[i + 3];
+      if (a & 2155905152 || b & 2155905152 || c & 2155905152 || d & 2155905152) break;
+    }
+    for (; i < u32length; p += 4, i++) if (u32[i] & 2155905152) break;
+  }
+  for (; p < length; p++) if (arr[p] >= 128) return p;
+  return length;
+}
+function decodeLatin1(arr, start = 0, stop = arr.length) {
+  start |= 0;
+  stop |= 0;
+  const total = stop - start;
+  if (total === 0) return "";
+  if (useLatin1atob && total >= 256 && total < 1e8 && arr.toBase64 === web64 && arr.BYTES_PER_ELEMENT === 1) {
+    const sliced2 = start === 0 && stop === arr.length ? arr : arr.subarray(start, stop);
+    return atob(sliced2.toBase64());
+  }
+  if (total > maxFunctionArgs) {
+    let prefix = "";
+    for (let i = start; i < stop; ) {
+      const i1 = Math.min(stop, i + maxFunctionArgs);
+      prefix += String.fromCharCode.apply(String, arr.subarray(i, i1));
+      i = i1;
+    }
+    return prefix;
+  }
+  const sliced = start === 0 && stop === arr.length ? arr : arr.subarray(start, stop);
+  return String.fromCharCode.apply(String, sliced);
+}
+var atob, web64, maxFunctionArgs, useLatin1atob, decodeAscii;
+var init_latin1 = __esm({
+  "node_modules/@exodus/bytes/fallback/latin1.js"() {
+    init_node_20();
+    init_platform();
+    atob = /* @__PURE__ */ (() => globalThis.atob)();
+    web64 = /* @__PURE__ */ (() => Uint8Array.prototype.toBase64)();
+    maxFunctionArgs = 8192;
+    useLatin1atob = web64 && atob;
+    decodeAscii = nativeBuffer ? (a) => (
+      // Buffer is faster on Node.js (but only for long enough data), if we know that output is ascii
+      a.byteLength >= 768 && !isDeno ? nativeBuffer.from(a.buffer, a.byteOffset, a.byteLength).latin1Slice(0, a.byteLength) : nativeDecoder.decode(a)
+    ) : nativeDecoderLatin1 ? (a) => nativeDecoderLatin1.decode(a) : (a) => decodeLatin1(
+      a instanceof Uint8Array ? a : new Uint8Array(a.buffer, a.byteOffset, a.byteLength)
+    );
+  }
+});
+
+// node_modules/@exodus/bytes/fallback/utf16.js
+function decodeApiDecoders(input, loose, format) {
+  if (format === "uint16") {
+    if (!(input instanceof Uint16Array)) throw new TypeError("Expected an Uint16Array");
+  } else if (format === "uint8-le" || format === "uint8-be") {
+    assertU8(input);
+    if (input.byteLength % 2 !== 0) throw new TypeError("Expected even number of bytes");
+  } else {
+    throw new TypeError("Unknown format");
+  }
+  const le = format === "uint8-le" || format === "uint16" && isLE;
+  return (le ? loose ? looseLE : fatalLE : loose ? looseBE : fatalBE).decode(input);
+}
+var E_STRICT, fatalLE, looseLE, fatalBE, looseBE;
+var init_utf16 = __esm({
+  "node_modules/@exodus/bytes/fallback/utf16.js"() {
+    init_node_20();
+    init_utils();
+    init_platform();
+    E_STRICT = "Input is not well-formed utf16";
+    fatalLE = nativeDecoder ? new TextDecoder("utf-16le", { ignoreBOM: true, fatal: true }) : null;
+    looseLE = nativeDecoder ? new TextDecoder("utf-16le", { ignoreBOM: true }) : null;
+    fatalBE = nativeDecoder ? new TextDecoder("utf-16be", { ignoreBOM: true, fatal: true }) : null;
+    looseBE = nativeDecoder ? new TextDecoder("utf-16be", { ignoreBOM: true }) : null;
+  }
+});
+
+// node_modules/@exodus/bytes/utf16.node.js
+function decodeNode(input, loose = false, format = "uint16") {
+  let ble;
+  if (format === "uint16") {
+    if (!(input instanceof Uint16Array)) throw new TypeError("Expected an Uint16Array");
+    ble = swapped(input, !isLE);
+  } else if (format === "uint8-le" || format === "uint8-be") {
+    assertU8(input);
+    if (input.byteLength % 2 !== 0) throw new TypeError("Expected even number of bytes");
+    ble = swapped(input, format === "uint8-be");
+  } else {
+    throw new TypeError("Unknown format");
+  }
+  const str = ble.ucs2Slice(0, ble.byteLength);
+  if (loose) return toWellFormed.call(str);
+  if (isWellFormed.call(str)) return str;
+  throw new TypeError(E_STRICT);
+}
+var isWellFormed, toWellFormed, swapped, decode, utf16toStringLoose;
+var init_utf16_node = __esm({
+  "node_modules/@exodus/bytes/utf16.node.js"() {
+    init_node_20();
+    init_utils();
+    init_platform();
+    init_utf16();
+    if (Buffer.TYPED_ARRAY_SUPPORT) throw new Error("Unexpected Buffer polyfill");
+    ({ isWellFormed, toWellFormed } = String.prototype);
+    swapped = (x, swap) => {
+      const b = Buffer.from(x.buffer, x.byteOffset, x.byteLength);
+      return swap ? Buffer.from(b).swap16() : b;
+    };
+    decode = isDeno ? decodeApiDecoders : decodeNode;
+    utf16toStringLoose = (arr, format = "uint16") => decode(arr, true, format);
+  }
+});
+
+// node_modules/@exodus/bytes/fallback/utf8.js
+var E_STRICT2, decodeURIComponent, escape;
+var init_utf8 = __esm({
+  "node_modules/@exodus/bytes/fallback/utf8.js"() {
+    init_node_20();
+    E_STRICT2 = "Input is not well-formed utf8";
+    ({ decodeURIComponent, escape } = globalThis);
+  }
+});
+
+// node_modules/@exodus/bytes/utf8.node.js
+function decode2(arr, loose = false) {
+  assertU8(arr);
+  const byteLength = arr.byteLength;
+  if (byteLength === 0) return "";
+  if (byteLength > 1536 && !(isDeno2 && loose) && (0, import_node_buffer3.isAscii)(arr)) {
+    const buf = Buffer.from(arr.buffer, arr.byteOffset, arr.byteLength);
+    if (isDeno2) return buf.toString();
+    return buf.latin1Slice(0, arr.byteLength);
+  }
+  if (loose) return decoderLoose.decode(arr);
+  if (decoderFatal) return decoderFatal.decode(arr);
+  const str = decoderLoose.decode(arr);
+  if (str.includes("\uFFFD") && !Buffer.from(str).equals(arr)) throw new TypeError(E_STRICT2);
+  return str;
+}
+var import_node_buffer3, decoderFatal, decoderLoose, isWellFormed2, isDeno2, utf8toStringLoose;
+var init_utf8_node = __esm({
+  "node_modules/@exodus/bytes/utf8.node.js"() {
+    init_node_20();
+    init_utils();
+    init_utf8();
+    import_node_buffer3 = __toESM(require_node_buffer());
+    if (Buffer.TYPED_ARRAY_SUPPORT) throw new Error("Unexpected Buffer polyfill");
+    decoderLoose = new TextDecoder("utf-8", { ignoreBOM: true });
+    ({ isWellFormed: isWellFormed2 } = String.prototype);
+    isDeno2 = !!globalThis.Deno;
+    try {
+      decoderFatal = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true });
+    } catch {
+    }
+    utf8toStringLoose = (arr) => decode2(arr, true);
+  }
+});
+
+// node_modules/@exodus/bytes/fallback/single-byte.encodings.js
+var r, i2, iB, i9, w1, w2, w7, w8, k8b, k8a, maps, single_byte_encodings_default;
+var init_single_byte_encodings = __esm({
+  "node_modules/@exodus/bytes/fallback/single-byte.encodings.js"() {
+    init_node_20();
+    r = 65533;
+    i2 = [189, 148, 0, 0, 63, 0, 116, 64, 0, 68, 0, 78, 0, 78, 0, 0, 63, 64, 114, 117, 0, 0, 123, 0, 0, 128, 149, 0, 149, 0, 0, 132, 0, 117, 0, 0, 32, 0, 85, 33, 0, 37, 0, 47, 0, 47, 0, 0, 32, 33, 83, 86, 0, 0, 92, 0, 0, 97, 118, 0, 118, 0, 0, 101, 474];
+    iB = [[58, 3424], [4, r], [29, 3424], [4, r]];
+    i9 = [[47], 78, [12], 83, 128, [17], 47, [12], 52, 97];
+    w1 = [8236, 0, 8088, 0, 8090, 8097, 8090, 8090, 0, 8103];
+    w2 = [8236, 0, 8088, 271, 8090, 8097, 8090, 8090, 574, 8103];
+    w7 = [64, 0, 157, [4], 39, 68, 109, 62, 67, 0, 0, 82, 75, 68, 0, 175, 75, 86, 105, 92, 108, 144, 114, 115, 0, 120, [3], 154, 104, 128, 143, 0, 158, 159, 0, 37, 78, 31, 36, 0, 0, 51, 44, 37, 0, 144, 44, 55, 74, 61, 77, 113, 83, 84, 0, 89, [3], 123, 73, 97, 112, 0, 127, 128];
+    w8 = [8071, 8071, 8073, 8073, 8077, 8061, 8061];
+    k8b = [-22, 910, 879, 879, 899, 880, 880, 894, 876, 893, [8, 879], 894, [4, 878], 864, 859, 884, 882, 861, 877, 881, 876, 873, 875, 846, 815, 815, 835, 816, 816, 830, 812, 829, [8, 815], 830, [4, 814], 800, 795, 820, 818, 797, 813, 817, 812, 809, 811];
+    k8a = [9344, 9345, 9354, 9357, 9360, 9363, 9366, 9373, 9380, 9387, 9394, 9461, 9464, 9467, 9470, [4, 9473], 8845, 9484, 8580, 8580, 8625, 8652, 8652, 6, 8838, 20, 21, 25, 88, [3, 9392], 942];
+    maps = {
+      ibm866: [[48, 912], [3, 9441], ...[29, 62, 122, 122, 109, 107, 120, 101, 106, 111, 109, 107, 31, 34, 65, 56, 39, 10, 69, 102, 102, 96, 89, 109, 105, 98, 81, 108, 102, 102, 97, 97, 84, 82, 75, 75, 98, 96, 13, 0, 123, 118, 125, 128, 111].map((x) => x + 9266), [16, 864], 785, 864, 786, 865, 787, 866, 792, 871, -72, 8480, -67, 8479, 8218, -89, 9378, -95],
+      "koi8-u": [...k8a, 944, 9391, 944, 944, [5, 9391], 996, 944, [4, 9391], 846, 848, 9390, 848, 848, [5, 9390], 979, 848, ...k8b],
+      "koi8-r": [...k8a, [15, 9391], 846, [11, 9390], ...k8b],
+      macintosh: [68, 68, 69, 70, 77, 81, 86, 90, 88, 89, 90, 88, 89, 90, 91, 89, 90, 90, 91, 89, 90, 90, 91, 92, 90, 91, 92, 90, 94, 92, 93, 93, 8064, 15, 0, 0, 3, 8061, 16, 56, 6, 0, 8312, 9, -4, 8627, 24, 41, 8558, 0, 8626, 8626, -15, 0, 8524, 8538, 8535, 775, 8561, -17, -2, 748, 40, 57, -1, -32, -22, 8535, 206, 8579, 8512, -28, -13, 8029, -42, -11, -9, 8, 132, 132, 8003, 8003, 8010, 8010, 8004, 8004, 33, 9459, 39, 159, 8042, 8145, 8029, 8029, 64035, 64035, 8001, -42, 7992, 7995, 8012, -35, -28, -38, -29, -33, [3, -29], -33, -27, -27, 63503, -31, -24, -24, -27, 60, 464, 485, -73, [3, 479], -68, 480, 477, 456],
+      "x-mac-cyrillic": [[32, 912], 8064, 15, 1006, 0, 3, 8061, 16, 863, 6, 0, 8312, 855, 934, 8627, 853, 932, 8558, 0, 8626, 8626, 930, 0, 987, 849, 844, 923, 845, 924, 845, 924, 844, 923, 920, 836, -22, 8535, 206, 8579, 8512, -28, -13, 8029, -42, 832, 911, 831, 910, 902, 8003, 8003, 8010, 8010, 8004, 8004, 33, 8007, 822, 901, 821, 900, 8250, 804, 883, 880, [31, 848], 8109],
+      "windows-874": [8236, [4], 8097, [11], ...w8, [9], ...iB]
+    };
+    [
+      [...w1, 214, 8110, 206, 215, 239, 234, 0, ...w8, 0, 8329, 199, 8095, 191, 200, 224, 219, 0, 550, 566, 158, 0, 95, [4], 180, [4], 204, 0, 0, 553, 143, [5], 76, 165, 0, 129, 544, 128, ...i2],
+      [898, 898, 8088, 976, 8090, 8097, 8090, 8090, 8228, 8103, 895, 8110, 894, 895, 893, 896, 962, ...w8, 0, 8329, 959, 8095, 958, 959, 957, 960, 0, 877, 956, 869, 0, 1003, 0, 0, 857, 0, 858, [4], 856, 0, 0, 852, 931, 989, [3], 921, 8285, 922, 0, 924, 840, 919, 920, [64, 848]],
+      [...w2, 214, 8110, 198, 0, 239, 0, 0, ...w8, 580, 8329, 199, 8095, 183, 0, 224, 217],
+      [8236, 0, 8088, 271, 8090, 8097, 8090, 8090, 0, 8103, 0, 8110, [5], ...w8, 0, 8329, 0, 8095, [5], 740, 740, [7], r, [4], 8038, [4], 720, [3], [3, 720], 0, 720, 0, [20, 720], r, [44, 720], r],
+      [...w2, 214, 8110, 198, [4], ...w8, 580, 8329, 199, 8095, 183, 0, 0, 217, 0, ...i9],
+      [...w2, 0, 8110, [5], ...w8, 580, 8329, 0, 8095, [8], 8198, [5], 45, [15], 61, [5], [20, 1264], [5, 1308], [7, r], [27, 1264], r, r, 7953, 7953, r],
+      [8236, 1533, 8088, 271, 8090, 8097, 8090, 8090, 574, 8103, 1519, 8110, 198, 1529, 1546, 1529, 1567, ...w8, 1553, 8329, 1527, 8095, 183, 8047, 8047, 1563, 0, 1387, [8], 1556, [15], 1377, [4], 1376, 1537, [22, 1376], 0, [4, 1375], [4, 1380], 0, 1379, 0, [4, 1378], [5], 1373, 1373, 0, 0, [4, 1371], 0, 1370, 1370, 0, 1369, 0, 1368, 0, 0, 7953, 7953, 1491],
+      [...w1, 0, 8110, 0, 27, 569, 41, 0, ...w8, 0, 8329, 0, 8095, 0, 18, 573, 0, 0, r, [3], r, 0, 0, 48, 0, 172, [4], 23, [8], ...w7, 474],
+      [...w2, 0, 8110, 198, [4], ...w8, 580, 8329, 0, 8095, 183, 0, 0, 217, [35], 63, [8], 564, [3], 64, 0, 567, 0, 0, 203, [7], 210, 549, [4], 32, [8], 533, [3], 33, 0, 561, 0, 0, 172, [7], 179, 8109]
+    ].forEach((m, i) => {
+      maps[`windows-${i + 1250}`] = m;
+    });
+    [
+      [],
+      // Actual Latin1 / Unicode subset, non-WHATWG, which maps iso-8859-1 to windows-1252
+      [99, 566, 158, 0, 152, 180, 0, 0, 183, 180, 185, 205, 0, 207, 204, 0, 84, 553, 143, 0, 137, 165, 528, 0, 168, 165, 170, 190, 544, 192, ...i2],
+      [133, 566, 0, 0, r, 126, 0, 0, 135, 180, 115, 136, 0, r, 204, 0, 118, [4], 111, 0, 0, 120, 165, 100, 121, 0, r, 189, [3], r, 0, 69, 66, [9], r, [4], 75, 0, 0, 68, [4], 143, 126, [4], r, 0, 38, 35, [9], r, [4], 44, 0, 0, 37, [4], 112, 95, 474],
+      [99, 150, 179, 0, 131, 149, 0, 0, 183, 104, 119, 186, 0, 207, 0, 0, 84, 553, 164, 0, 116, 134, 528, 0, 168, 89, 104, 171, 141, 192, 140, 64, [6], 103, 68, 0, 78, 0, 74, 0, 0, 91, 64, 116, 122, 99, [5], 153, [3], 139, 140, 0, 33, [6], 72, 37, 0, 47, 0, 43, 0, 0, 60, 33, 85, 91, 68, [5], 122, [3], 108, 109, 474],
+      [[12, 864], 0, [66, 864], 8230, [12, 864], -86, 864, 864],
+      [[3, r], 0, [7, r], 1376, 0, [13, r], 1376, [3, r], 1376, r, [26, 1376], [5, r], [19, 1376], [13, r]],
+      [8055, 8055, 0, 8200, 8202, [4], 720, [3], r, 8038, [4], [3, 720], 0, [3, 720], 0, 720, 0, [20, 720], r, [44, 720], r],
+      [r, [8], 45, [15], 61, [4], [32, r], 7992, [27, 1264], r, r, 7953, 7953, r],
+      i9,
+      // non-WHATWG, which maps iso-8859-9 to windows-1254
+      [99, 112, 127, 134, 131, 144, 0, 147, 103, 182, 187, 209, 0, 188, 155, 0, 84, 97, 112, 119, 116, 129, 0, 132, 88, 167, 172, 194, 8024, 173, 140, 64, [6], 103, 68, 0, 78, 0, 74, [4], 116, 122, [4], 145, 0, 153, [6], 33, [6], 72, 37, 0, 47, 0, 43, [4], 85, 91, [4], 114, 0, 122, [5], 57],
+      iB,
+      // non-WHATWG, which maps iso-8859-11 to windows-874
+      null,
+      // no 12
+      [8060, [3], 8057, 0, 0, 48, 0, 172, [4], 23, [4], 8040, [3], ...w7, 7962],
+      [7521, 7521, 0, 102, 102, 7524, 0, 7640, 0, 7640, 7520, 7750, 0, 0, 201, 7534, 7534, 110, 110, 7564, 7564, 0, 7583, 7625, 7582, 7625, 7589, 7735, 7623, 7623, 7586, [16], 164, [6], 7571, [6], 152, [17], 133, [6], 7540, [6], 121],
+      [[3], 8200, 0, 186, 0, 185, [11], 201, [3], 198, [3], 150, 150, 186],
+      [99, 99, 158, 8200, 8057, 186, 0, 185, 0, 366, 0, 205, 0, 204, 204, 0, 0, 90, 143, 201, 8040, 0, 0, 198, 84, 351, 0, 150, 150, 186, 189, [3], 63, 0, 65, [10], 64, 114, [3], 123, 0, 131, 152, [4], 59, 316, [4], 32, 0, 34, [10], 33, 83, [3], 92, 0, 100, 121, [4], 28, 285]
+    ].forEach((m, i) => {
+      if (m) maps[`iso-8859-${i + 1}`] = [[33], ...m];
+    });
+    single_byte_encodings_default = maps;
+  }
+});
+
+// node_modules/@exodus/bytes/fallback/single-byte.js
+function getEncoding(encoding) {
+  assertEncoding(encoding);
+  if (encoding === xUserDefined) return Array.from({ length: 128 }, (_, i) => 63360 + i);
+  if (encoding === iso8i) encoding = "iso-8859-8";
+  const enc = single_byte_encodings_default[encoding];
+  const deltas = enc.flatMap((x) => Array.isArray(x) ? new Array(x[0]).fill(x[1] ?? 0) : x);
+  return deltas.map((x, i) => x === r2 ? x : x + 128 + i);
+}
+function encodingMapper(encoding) {
+  const cached = mappers.get(encoding);
+  if (cached) return cached;
+  const codes = getEncoding(encoding);
+  const incomplete = codes.includes(r2);
+  let map;
+  const mapper = (arr, start = 0) => {
+    if (!map) {
+      map = new Uint16Array(256).map((_, i3) => i3);
+      map.set(Uint16Array.from(codes), 128);
+    }
+    const o = Uint16Array.from(start === 0 ? arr : arr.subarray(start));
+    let i = 0;
+    for (const end7 = o.length - 7; i < end7; i += 8) {
+      o[i] = map[o[i]];
+      o[i + 1] = map[o[i + 1]];
+      o[i + 2] = map[o[i + 2]];
+      o[i + 3] = map[o[i + 3]];
+      o[i + 4] = map[o[i + 4]];
+      o[i + 5] = map[o[i + 5]];
+      o[i + 6] = map[o[i + 6]];
+      o[i + 7] = map[o[i + 7]];
+    }
+    for (const end = o.length; i < end; i++) o[i] = map[o[i]];
+    return o;
+  };
+  mappers.set(encoding, { mapper, incomplete });
+  return { mapper, incomplete };
+}
+function encodingDecoder(encoding) {
+  const cached = decoders.get(encoding);
+  if (cached) return cached;
+  const isLatin1 = encoding === "iso-8859-1";
+  if (isLatin1 && !nativeDecoder) return (arr, loose = false) => decodeLatin1(arr);
+  let strings;
+  const codes = getEncoding(encoding);
+  const incomplete = codes.includes(r2);
+  const decoder = (arr, loose = false) => {
+    if (!strings) {
+      const allCodes = Array.from({ length: 128 }, (_, i) => i).concat(codes);
+      while (allCodes.length < 256) allCodes.push(allCodes.length);
+      strings = allCodes.map((c) => String.fromCharCode(c));
+    }
+    const prefixLen = asciiPrefix(arr);
+    if (prefixLen === arr.length) return decodeAscii(arr);
+    if (isLatin1) return decodeLatin1(arr);
+    const prefix = decodeLatin1(arr, 0, prefixLen);
+    const suffix = decode2string(arr, prefix.length, arr.length, strings);
+    if (!loose && incomplete && suffix.includes("\uFFFD")) throw new TypeError(E_STRICT3);
+    return prefix + suffix;
+  };
+  decoders.set(encoding, decoder);
+  return decoder;
+}
+var E_STRICT3, xUserDefined, iso8i, assertEncoding, r2, mappers, decoders;
+var init_single_byte = __esm({
+  "node_modules/@exodus/bytes/fallback/single-byte.js"() {
+    init_node_20();
+    init_latin1();
+    init_single_byte_encodings();
+    init_platform();
+    E_STRICT3 = "Input is not well-formed for this encoding";
+    xUserDefined = "x-user-defined";
+    iso8i = "iso-8859-8-i";
+    assertEncoding = (encoding) => {
+      if (Object.hasOwn(single_byte_encodings_default, encoding) || encoding === xUserDefined || encoding === iso8i) return;
+      throw new RangeError("Unsupported encoding");
+    };
+    r2 = 65533;
+    mappers = /* @__PURE__ */ new Map();
+    decoders = /* @__PURE__ */ new Map();
+  }
+});
+
+// node_modules/@exodus/bytes/single-byte.node.js
+function latin1Prefix(arr, start) {
+  let p = start | 0;
+  const length = arr.length;
+  for (const len3 = length - 3; p < len3; p += 4) {
+    if ((arr[p] & 224) === 128) return p;
+    if ((arr[p + 1] & 224) === 128) return p + 1;
+    if ((arr[p + 2] & 224) === 128) return p + 2;
+    if ((arr[p + 3] & 224) === 128) return p + 3;
+  }
+  for (; p < length; p++) {
+    if ((arr[p] & 224) === 128) return p;
+  }
+  return length;
+}
+function createSinglebyteDecoder(encoding, loose = false) {
+  if (typeof loose !== "boolean") throw new TypeError("loose option should be boolean");
+  if (isDeno) {
+    const jsDecoder = encodingDecoder(encoding);
+    return (arr) => {
+      assertU8(arr);
+      if (arr.byteLength === 0) return "";
+      if ((0, import_node_buffer4.isAscii)(arr)) return toBuf(arr).toString();
+      return jsDecoder(arr, loose);
+    };
+  }
+  const isLatin1 = encoding === "iso-8859-1";
+  const latin1path = encoding === "windows-1252";
+  const { incomplete, mapper } = encodingMapper(encoding);
+  return (arr) => {
+    assertU8(arr);
+    if (arr.byteLength === 0) return "";
+    if (isLatin1 || (0, import_node_buffer4.isAscii)(arr)) return toBuf(arr).latin1Slice(0, arr.byteLength);
+    let prefixBytes = asciiPrefix(arr);
+    let prefix = "";
+    if (latin1path) prefixBytes = latin1Prefix(arr, prefixBytes);
+    if (prefixBytes > 64 || prefixBytes === arr.length) {
+      prefix = toBuf(arr).latin1Slice(0, prefixBytes);
+      if (prefixBytes === arr.length) return prefix;
+    }
+    const b = toBuf(mapper(arr, prefix.length));
+    if (!isLE) b.swap16();
+    const suffix = b.ucs2Slice(0, b.byteLength);
+    if (!loose && incomplete && suffix.includes("\uFFFD")) throw new TypeError(E_STRICT3);
+    return prefix + suffix;
+  };
+}
+var import_node_buffer4;
+var init_single_byte_node = __esm({
+  "node_modules/@exodus/bytes/single-byte.node.js"() {
+    init_node_20();
+    import_node_buffer4 = __toESM(require_node_buffer());
+    init_utils();
+    init_platform();
+    init_latin1();
+    init_single_byte();
+  }
+});
+
+// node_modules/@exodus/bytes/fallback/encoding.labels.js
+var labels, encoding_labels_default;
+var init_encoding_labels = __esm({
+  "node_modules/@exodus/bytes/fallback/encoding.labels.js"() {
+    init_node_20();
+    labels = {
+      "utf-8": ["unicode-1-1-utf-8", "unicode11utf8", "unicode20utf8", "utf8", "x-unicode20utf8"],
+      "utf-16be": ["unicodefffe"],
+      "utf-16le": ["csunicode", "iso-10646-ucs-2", "ucs-2", "unicode", "unicodefeff", "utf-16"],
+      "iso-8859-2": ["iso-ir-101"],
+      "iso-8859-3": ["iso-ir-109"],
+      "iso-8859-4": ["iso-ir-110"],
+      "iso-8859-5": ["csisolatincyrillic", "cyrillic", "iso-ir-144"],
+      "iso-8859-6": ["arabic", "asmo-708", "csiso88596e", "csiso88596i", "csisolatinarabic", "ecma-114", "iso-8859-6-e", "iso-8859-6-i", "iso-ir-127"],
+      "iso-8859-7": ["csisolatingreek", "ecma-118", "elot_928", "greek", "greek8", "iso-ir-126", "sun_eu_greek"],
+      "iso-8859-8": ["csiso88598e", "csisolatinhebrew", "hebrew", "iso-8859-8-e", "iso-ir-138", "visual"],
+      "iso-8859-8-i": ["csiso88598i", "logical"],
+      "iso-8859-16": [],
+      "koi8-r": ["cskoi8r", "koi", "koi8", "koi8_r"],
+      "koi8-u": ["koi8-ru"],
+      "windows-874": ["dos-874", "iso-8859-11", "iso8859-11", "iso885911", "tis-620"],
+      ibm866: ["866", "cp866", "csibm866"],
+      "x-mac-cyrillic": ["x-mac-ukrainian"],
+      macintosh: ["csmacintosh", "mac", "x-mac-roman"],
+      gbk: ["chinese", "csgb2312", "csiso58gb231280", "gb2312", "gb_2312", "gb_2312-80", "iso-ir-58", "x-gbk"],
+      gb18030: [],
+      big5: ["big5-hkscs", "cn-big5", "csbig5", "x-x-big5"],
+      "euc-jp": ["cseucpkdfmtjapanese", "x-euc-jp"],
+      shift_jis: ["csshiftjis", "ms932", "ms_kanji", "shift-jis", "sjis", "windows-31j", "x-sjis"],
+      "euc-kr": ["cseuckr", "csksc56011987", "iso-ir-149", "korean", "ks_c_5601-1987", "ks_c_5601-1989", "ksc5601", "ksc_5601", "windows-949"],
+      "iso-2022-jp": ["csiso2022jp"],
+      replacement: ["csiso2022kr", "hz-gb-2312", "iso-2022-cn", "iso-2022-cn-ext", "iso-2022-kr"],
+      "x-user-defined": []
+    };
+    for (const i of [10, 13, 14, 15]) labels[`iso-8859-${i}`] = [`iso8859-${i}`, `iso8859${i}`];
+    for (const i of [2, 6, 7]) labels[`iso-8859-${i}`].push(`iso_8859-${i}:1987`);
+    for (const i of [3, 4, 5, 8]) labels[`iso-8859-${i}`].push(`iso_8859-${i}:1988`);
+    for (let i = 2; i < 9; i++) labels[`iso-8859-${i}`].push(`iso8859-${i}`, `iso8859${i}`, `iso_8859-${i}`);
+    for (let i = 2; i < 5; i++) labels[`iso-8859-${i}`].push(`csisolatin${i}`, `l${i}`, `latin${i}`);
+    for (let i = 0; i < 9; i++) labels[`windows-125${i}`] = [`cp125${i}`, `x-cp125${i}`];
+    labels["windows-1252"].push("ansi_x3.4-1968", "ascii", "cp819", "csisolatin1", "ibm819", "iso-8859-1", "iso-ir-100", "iso8859-1", "iso88591", "iso_8859-1", "iso_8859-1:1987", "l1", "latin1", "us-ascii");
+    labels["windows-1254"].push("csisolatin5", "iso-8859-9", "iso-ir-148", "iso8859-9", "iso88599", "iso_8859-9", "iso_8859-9:1989", "l5", "latin5");
+    labels["iso-8859-10"].push("csisolatin6", "iso-ir-157", "l6", "latin6");
+    labels["iso-8859-15"].push("csisolatin9", "iso_8859-15", "l9");
+    encoding_labels_default = labels;
+  }
+});
+
+// node_modules/@exodus/bytes/fallback/encoding.api.js
+function isAnyArrayBuffer(x) {
+  if (x instanceof ArrayBuffer) return true;
+  if (globalThis.SharedArrayBuffer && x instanceof SharedArrayBuffer) return true;
+  if (!x || typeof x.byteLength !== "number") return false;
+  const s = Object.prototype.toString.call(x);
+  return s === "[object ArrayBuffer]" || s === "[object SharedArrayBuffer]";
+}
+function fromSource(x) {
+  if (x instanceof Uint8Array) return x;
+  if (ArrayBuffer.isView(x)) return new Uint8Array(x.buffer, x.byteOffset, x.byteLength);
+  if (isAnyArrayBuffer(x)) {
+    if ("detached" in x) return x.detached === true ? new Uint8Array() : new Uint8Array(x);
+    try {
+      return new Uint8Array(x);
+    } catch {
+      return new Uint8Array();
+    }
+  }
+  throw new TypeError("Argument must be a SharedArrayBuffer, ArrayBuffer or ArrayBufferView");
+}
+function getBOMEncoding(input) {
+  const u8 = fromSource(input);
+  if (u8.length >= 3 && u8[0] === 239 && u8[1] === 187 && u8[2] === 191) return "utf-8";
+  if (u8.length < 2) return null;
+  if (u8[0] === 255 && u8[1] === 254) return "utf-16le";
+  if (u8[0] === 254 && u8[1] === 255) return "utf-16be";
+  return null;
+}
+var init_encoding_api = __esm({
+  "node_modules/@exodus/bytes/fallback/encoding.api.js"() {
+    init_node_20();
+  }
+});
+
+// node_modules/@exodus/bytes/fallback/encoding.util.js
+function unfinishedBytes(u, len, enc) {
+  switch (enc) {
+    case "utf-8": {
+      let p = 0;
+      while (p < 2 && p < len && (u[len - p - 1] & 192) === 128) p++;
+      if (p === len) return 0;
+      const l = u[len - p - 1];
+      if (l < 194 || l > 244) return 0;
+      if (p === 0) return 1;
+      if (l < 224 || l < 240 && p >= 2) return 0;
+      const lower = l === 240 ? 144 : l === 224 ? 160 : 128;
+      const upper = l === 244 ? 143 : l === 237 ? 159 : 191;
+      const n = u[len - p];
+      return n >= lower && n <= upper ? p + 1 : 0;
+    }
+    case "utf-16le":
+    case "utf-16be": {
+      const p = len % 2;
+      if (len < 2) return p;
+      const l = len - p - 1;
+      const last = enc === "utf-16le" ? u[l] << 8 ^ u[l - 1] : u[l - 1] << 8 ^ u[l];
+      return last >= 55296 && last < 56320 ? p + 2 : p;
+    }
+  }
+  throw new Error("Unsupported encoding");
+}
+var init_encoding_util = __esm({
+  "node_modules/@exodus/bytes/fallback/encoding.util.js"() {
+    init_node_20();
+  }
+});
+
+// node_modules/@exodus/bytes/fallback/encoding.js
+function normalizeEncoding(label) {
+  if (label === "utf-8" || label === "utf8" || label === "UTF-8" || label === "UTF8") return "utf-8";
+  if (label === "windows-1252" || label === "ascii" || label === "latin1") return "windows-1252";
+  if (/[^\w\t\n\f\r .:-]/i.test(label)) return null;
+  const low = `${label}`.trim().toLowerCase();
+  if (Object.hasOwn(encoding_labels_default, low)) return low;
+  if (!labelsMap) {
+    labelsMap = /* @__PURE__ */ new Map();
+    for (const [name, aliases] of Object.entries(encoding_labels_default)) {
+      for (const alias of aliases) labelsMap.set(alias, name);
+    }
+  }
+  const mapped = labelsMap.get(low);
+  if (mapped) return mapped;
+  return null;
+}
+function legacyHookDecode(input, fallbackEncoding = "utf-8") {
+  let u8 = fromSource(input);
+  const bomEncoding = getBOMEncoding(u8);
+  if (bomEncoding) u8 = u8.subarray(bomEncoding === "utf-8" ? 3 : 2);
+  const enc = bomEncoding ?? normalizeEncoding(fallbackEncoding);
+  if (enc === "utf-8") return utf8toStringLoose(u8);
+  if (enc === "utf-16le" || enc === "utf-16be") {
+    let suffix = "";
+    if (u8.byteLength % 2 !== 0) {
+      suffix = replacementChar;
+      u8 = u8.subarray(0, -unfinishedBytes(u8, u8.byteLength, enc));
+    }
+    return utf16toStringLoose(u8, enc === "utf-16le" ? "uint8-le" : "uint8-be") + suffix;
+  }
+  if (!Object.hasOwn(encoding_labels_default, enc)) throw new RangeError(E_ENCODING);
+  if (isMultibyte(enc)) {
+    if (!createMultibyteDecoder) throw new Error(E_MULTI);
+    return createMultibyteDecoder(enc, true)(u8);
+  }
+  if (enc === "replacement") return input.byteLength > 0 ? replacementChar : "";
+  return createSinglebyteDecoder(enc, true)(u8);
+}
+var E_ENCODING, E_MULTI, replacementChar, multibyteSet, createMultibyteDecoder, labelsMap, isMultibyte;
+var init_encoding = __esm({
+  "node_modules/@exodus/bytes/fallback/encoding.js"() {
+    init_node_20();
+    init_utf16_node();
+    init_utf8_node();
+    init_single_byte_node();
+    init_encoding_labels();
+    init_encoding_api();
+    init_encoding_util();
+    init_encoding_api();
+    E_ENCODING = "Unknown encoding";
+    E_MULTI = "import '@exodus/bytes/encoding.js' for legacy multi-byte encodings support";
+    replacementChar = "\uFFFD";
+    multibyteSet = /* @__PURE__ */ new Set(["big5", "euc-kr", "euc-jp", "iso-2022-jp", "shift_jis", "gbk", "gb18030"]);
+    isMultibyte = (enc) => multibyteSet.has(enc);
+  }
+});
+
+// node_modules/@exodus/bytes/encoding-lite.js
+var init_encoding_lite = __esm({
+  "node_modules/@exodus/bytes/encoding-lite.js"() {
+    init_node_20();
+    init_encoding();
+  }
+});
+
+// common/runtime/text-file.ts
+function readText(file, valuesOf) {
+  return decodeText((0, import_node_fs.readFileSync)(file), file, valuesOf);
+}
+function decodeText(bytes, source, valuesOf = String) {
+  const text = lossyText(bytes);
+  if (/^.?\0|\n\0/s.test(text)) {
+    const line2 = text.slice(0, text.indexOf("\0")).split("\n").length;
+    const fix2 = fixOf(source, unmarkedUtf16(bytes), "UTF-16 without a byte order mark");
+    throw new EncodingError(`Line ${line2} of ${source} has zero bytes, so it is not UTF-8. ${fix2}`);
+  }
+  const line = text.includes("\uFFFD") ? lineOfLoss(bytes, valuesOf) : void 0;
+  if (line === void 0) return text;
+  const isMixed = getBOMEncoding(bytes) !== null || /[^\p{ASCII}\uFFFD]/u.test(text);
+  const fix = isMixed ? "Type that line again, and save it as UTF-8." : fixOf(source, "WINDOWS-1252", "Latin-1");
+  throw new EncodingError(`Line ${line} of ${source} is not UTF-8. ${fix}`);
+}
+function lossyText(bytes) {
+  return legacyHookDecode(bytes).replaceAll(/\r(?!\n)/g, "\n");
+}
+function lineOfLoss(bytes, valuesOf = String) {
+  const text = lossyText(bytes.map((byte) => byte === 189 || byte === 253 ? byte - 1 : byte));
+  const numbered = text.split("\n").map((line2, index) => line2.replaceAll("\uFFFD", `\uFFFD${index + 1}\uFFFD`));
+  const whole = { depth: null, maxArrayLength: null, maxStringLength: null };
+  const line = /\uFFFD(\d+)\uFFFD/.exec((0, import_node_util2.inspect)(valuesOf(numbered.join("\n")), whole))?.[1];
+  return line === void 0 ? void 0 : Number(line);
+}
+function unmarkedUtf16(bytes) {
+  const zeros = Array.from(bytes.subarray(0, 4), (byte) => byte === 0 ? "0" : "x").join("");
+  return { x0x0: "UTF-16LE", "0x0x": "UTF-16BE" }[zeros];
+}
+function fixOf(source, encoding, title) {
+  if (encoding === void 0 || process.platform === "win32" || !isFile(source)) return "Save it as UTF-8.";
+  return `Save it as UTF-8. If it is in ${title}, type:
+  f='${source.replaceAll("'", String.raw`'\''`)}'; cp -p "$f" "$f.utf8" && iconv -f ${encoding} -t UTF-8 "$f" > "$f.utf8" && mv "$f.utf8" "$f"`;
+}
+function isFile(source) {
+  return (0, import_node_fs.statSync)(source, { throwIfNoEntry: false })?.isFile() ?? false;
+}
+var import_node_fs, import_node_util2, EncodingError, pemBlocks;
 var init_text_file = __esm({
   "common/runtime/text-file.ts"() {
     "use strict";
     init_node_20();
+    import_node_fs = __toESM(require_node_fs(), 1);
+    import_node_util2 = __toESM(require_node_util(), 1);
+    init_encoding_lite();
+    EncodingError = class extends Error {
+      name = "EncodingError";
+    };
+    pemBlocks = (text) => text.match(/-----BEGIN .*?-----END /gs);
   }
 });
 
@@ -1492,18 +2187,17 @@ function resolveReferences(given2, environment) {
     }
   }
 }
-function textOf(file, { param }) {
+function textOf(file, { param }, valuesOf) {
   const allowed = param("allowed.paths")?.split(",") ?? ["/"];
   const isAllowed = allowed.some((folder) => !import_node_path.default.relative(folder.trim(), file).startsWith(".."));
   if (!isAllowed) throw new Error(`${file} is not in allowed.paths`);
-  return decodeText((0, import_node_fs.readFileSync)(file));
+  return readText(file, valuesOf);
 }
-var import_node_fs, import_node_path, KINDS2, REFERENCE, PROVIDERS, IF_NO_REFERENCE, SECRET_KEY;
+var import_node_path, KINDS2, REFERENCE, PROVIDERS, IF_NO_REFERENCE, SECRET_KEY;
 var init_config_providers = __esm({
   "common/properties/config-providers.ts"() {
     "use strict";
     init_node_20();
-    import_node_fs = __toESM(require_node_fs(), 1);
     import_node_path = __toESM(require_node_path(), 1);
     init_text_file();
     init_properties_file();
@@ -1512,7 +2206,7 @@ var init_config_providers = __esm({
         const allowed = new RegExp(`^(?:${param("allowlist.pattern") ?? ".*"})$`);
         return allowed.test(key) ? environment[key] : void 0;
       },
-      FileConfigProvider: (wanted) => parseProperties(textOf(wanted.path, wanted)).get(wanted.key),
+      FileConfigProvider: (wanted) => parseProperties(textOf(wanted.path, wanted, parsePropertyLines)).get(wanted.key),
       DirectoryConfigProvider: (wanted) => textOf(import_node_path.default.join(wanted.path, wanted.key), wanted)
     };
     REFERENCE = /\$\{([^}:]*):(?:([^}]*?):)?([^}]*?)\}/g;
@@ -1780,7 +2474,7 @@ async function cipherOf(algorithm, password) {
     const [derivation, scheme] = [algorithm.at(1, 0, 1), algorithm.at(1, 1)];
     const hmac2 = derivation.children.find(({ tag }) => tag === SEQUENCE);
     const cipher2 = nameOf(scheme);
-    const key = await (0, import_node_util2.promisify)(import_node_crypto3.pbkdf2)(
+    const key = await (0, import_node_util3.promisify)(import_node_crypto3.pbkdf2)(
       password,
       derivation.at(0).octets,
       iterationsOf(derivation.at(1)),
@@ -1835,14 +2529,14 @@ async function derive({ digest: digest2, password, salt, iterations }, purpose, 
   }
   return derived.subarray(0, sizeBytes);
 }
-var import_node_crypto3, import_promises3, import_node_util2, PasswordError, utf16, sha1, privateKey, SHA1_BYTES, JKS_KEY_ENTRY, JKS_CHECKSUM_TEXT, OID, ALGORITHMS, SEQUENCE, MAX_ITERATIONS2, ITERATIONS_PER_TURN, PURPOSES;
+var import_node_crypto3, import_promises3, import_node_util3, PasswordError, utf16, sha1, privateKey, SHA1_BYTES, JKS_KEY_ENTRY, JKS_CHECKSUM_TEXT, OID, ALGORITHMS, SEQUENCE, MAX_ITERATIONS2, ITERATIONS_PER_TURN, PURPOSES;
 var init_java_stores = __esm({
   "common/security/java-stores.ts"() {
     "use strict";
     init_node_20();
     import_node_crypto3 = __toESM(require_node_crypto(), 1);
     import_promises3 = __toESM(require_promises(), 1);
-    import_node_util2 = __toESM(require_node_util(), 1);
+    import_node_util3 = __toESM(require_node_util(), 1);
     init_config_error();
     init_der();
     PasswordError = class extends Error {
@@ -1919,10 +2613,11 @@ async function read(settings, kind, use) {
   try {
     if (path3 === void 0)
       return await use(readPem(KEYS[kind].inline.map((key) => settings.get(key)).join("\n")));
-    return await use(await readStore(await contentOf(path3), settings, kind));
+    return await use(await readStore(path3, settings, kind));
   } catch (error) {
     const isFromSystem = "syscall" in error;
-    const reason = error instanceof ConfigError || isFromSystem ? error.message : "it is damaged";
+    const isExplained = error instanceof ConfigError || error instanceof EncodingError;
+    const reason = isExplained || isFromSystem ? error.message : "it is damaged";
     const where = path3 === void 0 ? setting : `${setting}=${path3}`;
     throw new ConfigError(`${where} cannot be used: ${reason}`, isFromSystem ? { cause: error } : {});
   }
@@ -1933,14 +2628,15 @@ async function contentOf(path3) {
     throw new ConfigError("it must be a file of at most 4 MiB");
   return (0, import_promises4.readFile)(path3);
 }
-async function readStore(bytes, settings, kind) {
+async function readStore(path3, settings, kind) {
+  const bytes = await contentOf(path3);
   const { password } = KEYS[kind];
   const store = await readJavaStore(bytes, settings.get(password)).catch((error) => {
     throw error instanceof PasswordError ? new ConfigError(`${passwordProblem(settings, password)}, or the file is damaged`) : error;
   });
   if (store !== void 0) return store;
-  const text = decodeText(bytes);
-  if (text.includes("-----BEGIN ")) return readPem(text);
+  if (lossyText(bytes).replaceAll("\0", "").includes("-----BEGIN "))
+    return readPem(decodeText(bytes, path3, pemBlocks));
   const type = settings.get(KEYS[kind].type) ?? "JKS";
   const advice = FORMATS.includes(type.toUpperCase()) ? "" : `; convert it from ${type} with keytool -importkeystore -deststoretype PKCS12`;
   throw new ConfigError(`its format is not one of ${FORMATS.join(", ")}${advice}`);
@@ -2139,8 +2835,9 @@ function modulesInFile(kafkaOpts, wanted) {
   if (file === void 0) return [];
   let text;
   try {
-    text = decodeText((0, import_node_fs2.readFileSync)(file));
+    text = readText(file, (source) => parseJaas(source, file));
   } catch (error) {
+    if (error instanceof ConfigError) throw error;
     throw new ConfigError(`KAFKA_OPTS: cannot read the JAAS file: ${error.message}`);
   }
   const sections = groupBy(parseJaas(text, file), ({ section }) => section);
@@ -2210,12 +2907,11 @@ function unescaped(text) {
     (_all, octal, letter) => octal === void 0 ? ESCAPES[letter] ?? letter : String.fromCharCode(Number.parseInt(octal, 8))
   );
 }
-var import_node_fs2, FILE, PLACEHOLDER, SPACE, TEXT, ESCAPE, FLAG, ESCAPES;
+var FILE, PLACEHOLDER, SPACE, TEXT, ESCAPE, FLAG, ESCAPES;
 var init_jaas = __esm({
   "common/security/jaas.ts"() {
     "use strict";
     init_node_20();
-    import_node_fs2 = __toESM(require_node_fs(), 1);
     init_config_error();
     init_system_properties();
     init_text_file();
@@ -2528,7 +3224,7 @@ function urlOf(properties) {
 }
 async function tokenInFile(url) {
   try {
-    return decodeText(await (0, import_promises6.readFile)(url)).trim();
+    return decodeText(await (0, import_promises6.readFile)(url), url.href).trim();
   } catch (error) {
     throw new KafkaError(
       "SASL_AUTHENTICATION_FAILED",
@@ -3930,7 +4626,7 @@ init_properties2();
 
 // client/properties-file.ts
 init_node_20();
-var import_node_fs3 = __toESM(require_node_fs(), 1);
+var import_node_fs2 = __toESM(require_node_fs(), 1);
 var import_node_path2 = __toESM(require_node_path(), 1);
 init_config_error();
 init_config_providers();
@@ -3949,7 +4645,7 @@ function readClientProperties(file, environment = process.env) {
 }
 function textOf2(file, name) {
   try {
-    return decodeText((0, import_node_fs3.readFileSync)(file));
+    return decodeText((0, import_node_fs2.readFileSync)(file), name, parsePropertyLines);
   } catch (cause) {
     const { code, message } = cause;
     const why = code === "ENOENT" ? "does not exist. To write it: brokerkit connect --output FILE" : `cannot be read: ${message}`;
@@ -3971,7 +4667,7 @@ init_node_20();
 // common/protocol/compression.ts
 init_node_20();
 var import_promises7 = __toESM(require_promises(), 1);
-var import_node_util3 = __toESM(require_node_util(), 1);
+var import_node_util4 = __toESM(require_node_util(), 1);
 var import_node_zlib2 = __toESM(require_node_zlib(), 1);
 
 // common/protocol/compression/gzip-member.ts
@@ -4629,7 +5325,7 @@ var zstdOptions = (level = COMPRESSION_LEVELS.zstd.default) => ({
   params: { [import_node_zlib2.default.constants.ZSTD_c_compressionLevel]: level }
 });
 var zstdEnding = (bytes) => hasWholeFrame(bytes) ? import_node_zlib2.default.constants.ZSTD_e_flush : import_node_zlib2.default.constants.ZSTD_e_end;
-var gzip = (0, import_node_util3.promisify)(import_node_zlib2.default.gzip);
+var gzip = (0, import_node_util4.promisify)(import_node_zlib2.default.gzip);
 var IMPLEMENTATIONS = {
   none: {
     compress: (bytes) => bytes,
@@ -4657,7 +5353,7 @@ var IMPLEMENTATIONS = {
   },
   zstd: {
     compress: (bytes, level) => import_node_zlib2.default.zstdCompressSync(bytes, zstdOptions(level)),
-    compressInBackground: (bytes, level) => (0, import_node_util3.promisify)(import_node_zlib2.default.zstdCompress)(bytes, zstdOptions(level)),
+    compressInBackground: (bytes, level) => (0, import_node_util4.promisify)(import_node_zlib2.default.zstdCompress)(bytes, zstdOptions(level)),
     decompress: unzstd,
     decompressInBackground: unzstdInBackground
   }
@@ -4794,7 +5490,7 @@ var BoundedOutput = class {
 
 // common/protocol/crc32c.ts
 init_node_20();
-var import_node_fs4 = __toESM(require_node_fs(), 1);
+var import_node_fs3 = __toESM(require_node_fs(), 1);
 var import_node_module = __toESM(require_node_module(), 1);
 var POLYNOMIAL = 2197175160;
 var hasCrcInstruction = allowsCrcInstruction(cpuInfo());
@@ -4808,7 +5504,7 @@ function crc32cOfPackage() {
 }
 function cpuInfo() {
   try {
-    return (0, import_node_fs4.readFileSync)("/proc/cpuinfo", "latin1");
+    return (0, import_node_fs3.readFileSync)("/proc/cpuinfo", "latin1");
   } catch {
     return "";
   }
@@ -5000,7 +5696,7 @@ function headerProblem(batch) {
 
 // client/producer/batch.ts
 init_node_20();
-var import_node_buffer4 = __toESM(require_node_buffer(), 1);
+var import_node_buffer6 = __toESM(require_node_buffer(), 1);
 
 // common/protocol/record-codec.ts
 init_node_20();
@@ -5235,7 +5931,7 @@ function decodeRecords(batch) {
 
 // client/producer/record.ts
 init_node_20();
-var import_node_buffer3 = __toESM(require_node_buffer(), 1);
+var import_node_buffer5 = __toESM(require_node_buffer(), 1);
 var NO_HEADERS = [];
 var Entry = class {
   topic;
@@ -5273,7 +5969,7 @@ var Entry = class {
 };
 function lengthOf(bytes, part) {
   if (bytes === null) return -1;
-  if (typeof bytes === "string") return import_node_buffer3.Buffer.byteLength(bytes);
+  if (typeof bytes === "string") return import_node_buffer5.Buffer.byteLength(bytes);
   if (ArrayBuffer.isView(bytes) && bytes.BYTES_PER_ELEMENT === 1) return bytes.length;
   throw new TypeError(`The ${part} of a record must be a Buffer, a string or null, not ${typeof bytes}.`);
 }
@@ -5301,7 +5997,7 @@ function sizeOfHeaders(headers) {
   for (const { key, value } of headers) {
     if (typeof key !== "string")
       throw new TypeError(`The key of a header must be a string, not ${typeof key}.`);
-    size += sizeOfBytes(import_node_buffer3.Buffer.byteLength(key)) + sizeOfBytes(lengthOf(value, "header"));
+    size += sizeOfBytes(import_node_buffer5.Buffer.byteLength(key)) + sizeOfBytes(lengthOf(value, "header"));
   }
   return size;
 }
@@ -5383,7 +6079,7 @@ var Batch = class _Batch {
     if (this.#isCompressing) return false;
     const records = this.#buffer.subarray(BATCH_HEADER_BYTES, this.sizeBytes);
     const keep = (body) => {
-      this.#compressed = import_node_buffer4.Buffer.allocUnsafe(BATCH_HEADER_BYTES + body.length);
+      this.#compressed = import_node_buffer6.Buffer.allocUnsafe(BATCH_HEADER_BYTES + body.length);
       this.#compressed.set(body, BATCH_HEADER_BYTES);
     };
     if (records.length < COMPRESS_IN_BACKGROUND_FROM_BYTES) {
@@ -5404,7 +6100,7 @@ var Batch = class _Batch {
   }
   /** Decodes the records again, from a copy, because a socket may be reading the buffer. */
   entries({ topic, partition }) {
-    const plain = withHeader(import_node_buffer4.Buffer.from(this.#buffer.subarray(0, this.sizeBytes)), this, {});
+    const plain = withHeader(import_node_buffer6.Buffer.from(this.#buffer.subarray(0, this.sizeBytes)), this, {});
     const callbacks = Array.from({ length: this.recordCount });
     for (const { from, until, callback } of this.#listeners) callbacks.fill(callback, from, until);
     return decodeRecords(new BatchView(plain)).map(
@@ -5475,7 +6171,7 @@ function putBytes(buffer, bytes, length, position) {
 
 // client/producer/buffer-pool.ts
 init_node_20();
-var import_node_buffer5 = __toESM(require_node_buffer(), 1);
+var import_node_buffer7 = __toESM(require_node_buffer(), 1);
 var MIN_BYTES = 512;
 var MAX_KEPT_BYTES = 1024 * 1024;
 var BufferPool = class {
@@ -5500,7 +6196,7 @@ var BufferPool = class {
     const spare = this.#spares.get(size)?.pop();
     if (spare !== void 0) this.#spareBytes -= size;
     else this.#dropSpares();
-    return spare ?? import_node_buffer5.Buffer.allocUnsafeSlow(size);
+    return spare ?? import_node_buffer7.Buffer.allocUnsafeSlow(size);
   }
   /** `isUnused`: no socket and no compressor can still read the buffer. */
   give(buffer, isUnused) {
@@ -5634,17 +6330,17 @@ var PartitionQueue = class {
 
 // client/producer/partitioner.ts
 init_node_20();
-var import_node_buffer6 = __toESM(require_node_buffer(), 1);
+var import_node_buffer8 = __toESM(require_node_buffer(), 1);
 var SEED = 2538058380;
 var FACTOR = 1540483477;
-var scratch = import_node_buffer6.Buffer.allocUnsafeSlow(1024);
+var scratch = import_node_buffer8.Buffer.allocUnsafeSlow(1024);
 var MAX_BYTES_PER_CHAR = 3;
 function partitionOfKey(key, partitionCount) {
   return (murmur2(key) & 2147483647) % partitionCount;
 }
 function murmur2(key) {
   if (typeof key !== "string") return hashOf(key, key.length);
-  if (key.length * MAX_BYTES_PER_CHAR > scratch.length) return murmur2(import_node_buffer6.Buffer.from(key));
+  if (key.length * MAX_BYTES_PER_CHAR > scratch.length) return murmur2(import_node_buffer8.Buffer.from(key));
   return hashOf(scratch, scratch.write(key));
 }
 function hashOf(bytes, length) {
@@ -7277,7 +7973,7 @@ var Producer = class {
 // client/consumer/consumer.ts
 init_node_20();
 var import_promises10 = __toESM(require_promises(), 1);
-var import_node_util7 = __toESM(require_node_util(), 1);
+var import_node_util8 = __toESM(require_node_util(), 1);
 init_errors();
 
 // common/runtime/aborted.ts
@@ -8219,7 +8915,7 @@ var ABOUT_THE_MEMBER = [
 
 // client/consumer/progress.ts
 init_node_20();
-var import_node_util4 = __toESM(require_node_util(), 1);
+var import_node_util5 = __toESM(require_node_util(), 1);
 
 // client/consumer/signal-watch.ts
 init_node_20();
@@ -8302,7 +8998,7 @@ function observeRecord(record, progress) {
       }
     });
   }
-  Object.defineProperty(record, import_node_util4.inspect.custom, { value: () => ({ ...record }) });
+  Object.defineProperty(record, import_node_util5.inspect.custom, { value: () => ({ ...record }) });
 }
 function observeArray(records, progress) {
   Object.defineProperty(records, PROGRESS, { value: progress });
@@ -9833,7 +10529,7 @@ function encodeSubscription(assignor, topics, owned, generationId) {
 function subscribersOf({ members, protocolName }) {
   const rank = ({ memberId, groupInstanceId }) => groupInstanceId === null ? `1${memberId}` : `0${groupInstanceId}`;
   return members.map(({ memberId, groupInstanceId, metadata }) => {
-    const { topics, userData, ownedPartitions, generationId } = decode(
+    const { topics, userData, ownedPartitions, generationId } = decode3(
       ConsumerProtocolSubscription,
       metadata
     );
@@ -9864,7 +10560,7 @@ function encodeShares(assignor, members, partitionCounts) {
 }
 function decodeShare(bytes) {
   if (bytes.length === 0) return { partitions: [], userData: null };
-  const { assignedPartitions, userData } = decode(ConsumerProtocolAssignment, bytes);
+  const { assignedPartitions, userData } = decode3(ConsumerProtocolAssignment, bytes);
   return { partitions: flat(assignedPartitions), userData };
 }
 function encode(message, value) {
@@ -9873,7 +10569,7 @@ function encode(message, value) {
   message.encode(message.versions.max, value, writer);
   return writer.toBuffer();
 }
-function decode(message, bytes) {
+function decode3(message, bytes) {
   const reader = new ByteReader(bytes);
   return message.decode(Math.min(reader.int16(), message.versions.max), reader);
 }
@@ -10941,7 +11637,7 @@ init_node_20();
 
 // client/consumer/dead-letters.ts
 init_node_20();
-var import_node_util6 = __toESM(require_node_util(), 1);
+var import_node_util7 = __toESM(require_node_util(), 1);
 
 // client/dead-letter.ts
 init_node_20();
@@ -10960,7 +11656,7 @@ function deadLetterOf(topic, exception, message, { place, content }, more = {}) 
 
 // client/consumer/error-text.ts
 init_node_20();
-var import_node_util5 = __toESM(require_node_util(), 1);
+var import_node_util6 = __toESM(require_node_util(), 1);
 var MAX_MESSAGE_CHARS = 1e3;
 var MAX_STACK_CHARS = 4e3;
 var MAX_CAUSES = 5;
@@ -10993,7 +11689,7 @@ function reasonOf(error) {
 }
 function ownMessageOf(error) {
   const message = error?.message ?? error;
-  return typeof message === "string" ? message : (0, import_node_util5.inspect)(message);
+  return typeof message === "string" ? message : (0, import_node_util6.inspect)(message);
 }
 
 // client/consumer/dead-letters.ts
@@ -11004,7 +11700,7 @@ var DeadLetters = class {
   #producer;
   constructor(background, topic) {
     if (!/^[\w.-]{1,249}$/.test(topic))
-      throw new RangeError(`The option deadLetter is ${(0, import_node_util6.inspect)(topic)}. It must be the name of a topic.`);
+      throw new RangeError(`The option deadLetter is ${(0, import_node_util7.inspect)(topic)}. It must be the name of a topic.`);
     this.#background = background;
     this.topic = topic;
   }
@@ -11298,7 +11994,7 @@ var Consumer = class {
   /** Joins the group at the next poll. Another call replaces the topics and the listeners. */
   subscribe(topics, listeners = {}) {
     this.#needGroup("subscribe");
-    if (!(["string", "function"].includes(typeof topics) || Array.isArray(topics) || import_node_util7.types.isRegExp(topics)))
+    if (!(["string", "function"].includes(typeof topics) || Array.isArray(topics) || import_node_util8.types.isRegExp(topics)))
       throw new RangeError(`subscribe needs a topic, an array of topics or a RegExp, not ${kindOf(topics)}.`);
     const wanted = typeof topics === "string" ? [topics] : "map" in topics ? [...new Set(topics)] : topics;
     if (Array.isArray(wanted) && (wanted.length === 0 || wanted.some((name) => !name || typeof name !== "string")))
@@ -11701,14 +12397,14 @@ function checkPlace(partition, place) {
 function checkOffset(partition, offset) {
   if (!Number.isSafeInteger(offset) || offset < 0)
     throw new RangeError(
-      `${(0, import_node_util7.inspect)(offset)} is not a valid offset for ${partitionName(partition)}. It must be a whole number of 0 or more.`
+      `${(0, import_node_util8.inspect)(offset)} is not a valid offset for ${partitionName(partition)}. It must be a whole number of 0 or more.`
     );
 }
 
 // client/share/workers.ts
 init_node_20();
 var import_node_async_hooks2 = __toESM(require_node_async_hooks(), 1);
-var import_node_util8 = __toESM(require_node_util(), 1);
+var import_node_util9 = __toESM(require_node_util(), 1);
 init_errors();
 var Reject = class extends Error {
   name = "Reject";
@@ -11789,7 +12485,7 @@ var Workers = class {
       await this.#context.run(number, this.#handler, record, { signal: stop.signal });
     } catch (error) {
       outcome = error instanceof Reject ? "reject" : "release";
-      problem = error instanceof Reject ? `The handler has rejected ${placeOf(record)}.${error.message && ` ${error.message}`}` : `The handler has failed at ${placeOf(record)}, in delivery ${record.deliveryCount}. The record is released. ${error instanceof Error ? String(error) : (0, import_node_util8.inspect)(error)}`;
+      problem = error instanceof Reject ? `The handler has rejected ${placeOf(record)}.${error.message && ` ${error.message}`}` : `The handler has failed at ${placeOf(record)}, in delivery ${record.deliveryCount}. The record is released. ${error instanceof Error ? String(error) : (0, import_node_util9.inspect)(error)}`;
     }
     lock.onLoss = void 0;
     if (!this.#jobs.delete(number)) return;
@@ -15617,4 +16313,30 @@ init_errors();
   updateFeatures,
   withStop
 });
+/*! Bundled license information:
+
+@exodus/bytes/fallback/encoding.js:
+  (*! MIT License
+  
+  Copyright (c) 2024-2025 Exodus Movement
+  
+  Permission is hereby granted, free of charge, to any person obtaining a copy
+  of this software and associated documentation files (the "Software"), to deal
+  in the Software without restriction, including without limitation the rights
+  to use, copy, modify, merge, publish, distribute, sublicense, and/or sell
+  copies of the Software, and to permit persons to whom the Software is
+  furnished to do so, subject to the following conditions:
+  
+  The above copyright notice and this permission notice shall be included in all
+  copies or substantial portions of the Software.
+  
+  THE SOFTWARE IS PROVIDED "AS IS", WITHOUT WARRANTY OF ANY KIND, EXPRESS OR
+  IMPLIED, INCLUDING BUT NOT LIMITED TO THE WARRANTIES OF MERCHANTABILITY,
+  FITNESS FOR A PARTICULAR PURPOSE AND NONINFRINGEMENT. IN NO EVENT SHALL THE
+  AUTHORS OR COPYRIGHT HOLDERS BE LIABLE FOR ANY CLAIM, DAMAGES OR OTHER
+  LIABILITY, WHETHER IN AN ACTION OF CONTRACT, TORT OR OTHERWISE, ARISING FROM,
+  OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN THE
+  SOFTWARE.
+   *)
+*/
 module.exports = Object.assign({}, module.exports);

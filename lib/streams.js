@@ -4474,16 +4474,18 @@ var import_node_events = __toESM(require_node_events(), 1);
 
 // common/runtime/certificate-files.ts
 init_node_20();
-var import_node_fs = __toESM(require_node_fs(), 1);
+var import_node_fs2 = __toESM(require_node_fs(), 1);
 var import_node_tls = __toESM(require_node_tls(), 1);
 
 // common/runtime/text-file.ts
 init_node_20();
+var import_node_fs = __toESM(require_node_fs(), 1);
+var import_node_util6 = __toESM(require_node_util(), 1);
 
 // common/runtime/certificate-files.ts
 function stateOfFile(path4) {
   try {
-    const { ino, size, ctimeMs } = (0, import_node_fs.statSync)(path4);
+    const { ino, size, ctimeMs } = (0, import_node_fs2.statSync)(path4);
     return `${ino}:${size}:${ctimeMs}`;
   } catch {
     return "absent";
@@ -4722,7 +4724,7 @@ init_node_20();
 
 // streams/tasks/input.ts
 init_node_20();
-var import_node_util6 = __toESM(require_node_util(), 1);
+var import_node_util7 = __toESM(require_node_util(), 1);
 var MAX_WAITING_RECORDS = 1e3;
 var Input = class {
   topic;
@@ -4832,7 +4834,7 @@ function decoded(source, input, onFailure, partition) {
       record.timestamp = value === null ? Math.max(0, partition?.timeMs ?? input.timestamp) : source.timestamp(record);
     if (!Number.isSafeInteger(record.timestamp) || record.timestamp < 0)
       throw new RangeError(
-        `${(0, import_node_util6.inspect)(record.timestamp)} is not a whole number of milliseconds since the epoch.`
+        `${(0, import_node_util7.inspect)(record.timestamp)} is not a whole number of milliseconds since the epoch.`
       );
     if (partition !== void 0 && record.timestamp > partition.timeMs)
       partition.checkTime?.(record.timestamp, input);
@@ -5924,14 +5926,14 @@ var import_api17 = require("./client.js");
 
 // streams/state/state-file.ts
 init_node_20();
-var import_node_fs2 = __toESM(require_node_fs(), 1);
+var import_node_fs3 = __toESM(require_node_fs(), 1);
 var FORMAT = 1;
 var [COLUMNS, MANY_ROWS] = [5, 32];
 var WRITE_ONE = "REPLACE INTO $rows VALUES (?, ?, ?, ?, ?)";
 var WRITE_MANY = WRITE_ONE + ", (?, ?, ?, ?, ?)".repeat(MANY_ROWS - 1);
 var MAX_IDLE_LOG_BYTES = 16 * 1024 * 1024;
 function deleteStateFile(path4) {
-  for (const ending of ["-wal", ""]) (0, import_node_fs2.rmSync)(path4 + ending, { force: true });
+  for (const ending of ["-wal", ""]) (0, import_node_fs3.rmSync)(path4 + ending, { force: true });
 }
 var StateFile = class {
   path;
@@ -9491,19 +9493,19 @@ var Worker = class {
 
 // streams/state/state-folder.ts
 init_node_20();
-var import_node_fs4 = __toESM(require_node_fs(), 1);
+var import_node_fs5 = __toESM(require_node_fs(), 1);
 var import_node_path3 = __toESM(require_node_path(), 1);
 
 // common/runtime/letter-case.ts
 init_node_20();
-var import_node_fs3 = __toESM(require_node_fs(), 1);
+var import_node_fs4 = __toESM(require_node_fs(), 1);
 var import_node_path2 = __toESM(require_node_path(), 1);
 function areTwins(name, other) {
   return name.length === other.length && name !== other && name.toLowerCase() === other.toLowerCase();
 }
 function twinOnDisk(file) {
-  if (!(0, import_node_fs3.existsSync)(file)) return void 0;
-  const [name, names] = [import_node_path2.default.basename(file), (0, import_node_fs3.readdirSync)(import_node_path2.default.dirname(file))];
+  if (!(0, import_node_fs4.existsSync)(file)) return void 0;
+  const [name, names] = [import_node_path2.default.basename(file), (0, import_node_fs4.readdirSync)(import_node_path2.default.dirname(file))];
   return names.includes(name) ? void 0 : names.find((other) => areTwins(name, other));
 }
 
@@ -9539,7 +9541,7 @@ var StateFolder = class {
     }
     try {
       this.formerNote = {
-        ...JSON.parse((0, import_node_fs4.readFileSync)(import_node_path3.default.join(this.path, "process.json"), "utf8"))
+        ...JSON.parse((0, import_node_fs5.readFileSync)(import_node_path3.default.join(this.path, "process.json"), "utf8"))
       };
     } catch {
       this.formerNote = {};
@@ -9551,15 +9553,15 @@ var StateFolder = class {
   /** The tasks that have a file. */
   tasks() {
     try {
-      (0, import_node_fs4.mkdirSync)(this.path, { recursive: true, mode: 448 });
-      return (0, import_node_fs4.readdirSync)(this.path).flatMap((name) => /^(\d+_\d+)\.sqlite$/.exec(name)?.[1] ?? []);
+      (0, import_node_fs5.mkdirSync)(this.path, { recursive: true, mode: 448 });
+      return (0, import_node_fs5.readdirSync)(this.path).flatMap((name) => /^(\d+_\d+)\.sqlite$/.exec(name)?.[1] ?? []);
     } catch {
       return [];
     }
   }
   leaveNote(note) {
     try {
-      (0, import_node_fs4.writeFileSync)(import_node_path3.default.join(this.path, "process.json"), JSON.stringify(note));
+      (0, import_node_fs5.writeFileSync)(import_node_path3.default.join(this.path, "process.json"), JSON.stringify(note));
     } catch {
     }
   }
@@ -9568,13 +9570,13 @@ var StateFolder = class {
   }
 };
 function apartFromTwin(folder) {
-  (0, import_node_fs4.mkdirSync)(folder, { recursive: true, mode: 448 });
+  (0, import_node_fs5.mkdirSync)(folder, { recursive: true, mode: 448 });
   return twinOnDisk(folder) === void 0 ? folder : apartFromTwin(`${folder}+`);
 }
 function claim(parent) {
   for (let number = 1; number <= MAX_PROCESSES; number++) {
     const folder = import_node_path3.default.join(parent, `process-${number}`);
-    (0, import_node_fs4.mkdirSync)(folder, { recursive: true, mode: 448 });
+    (0, import_node_fs5.mkdirSync)(folder, { recursive: true, mode: 448 });
     const lock = lockOf(import_node_path3.default.join(folder, "lock"));
     if (lock !== void 0) return [folder, lock];
   }
@@ -9585,14 +9587,14 @@ function lockOf(file) {
     return lockFile(file);
   } catch (error) {
     if (codeOf(error) !== SQLITE.NOT_A_DATABASE) throw error;
-    (0, import_node_fs4.truncateSync)(file);
+    (0, import_node_fs5.truncateSync)(file);
     return lockFile(file);
   }
 }
 
 // streams/tasks/bad-records.ts
 init_node_20();
-var import_node_util7 = __toESM(require_node_util(), 1);
+var import_node_util8 = __toESM(require_node_util(), 1);
 
 // client/dead-letter.ts
 init_node_20();
@@ -9629,7 +9631,7 @@ var BadRecords = class {
   constructor(onError, warn, lateTopic) {
     if (onError !== "stop" && onError !== "skip" && !(typeof onError?.deadLetter === "string" && onError.deadLetter))
       throw new RangeError(
-        `onError is ${(0, import_node_util7.inspect)(onError)}. It must be 'stop', 'skip' or { deadLetter: 'TOPIC' }.`
+        `onError is ${(0, import_node_util8.inspect)(onError)}. It must be 'stop', 'skip' or { deadLetter: 'TOPIC' }.`
       );
     this.#onError = onError;
     this.warn = warn;

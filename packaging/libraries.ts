@@ -9,6 +9,8 @@ import path from 'node:path'
 import { build, type BuildOptions, type Plugin } from 'esbuild'
 import { execa } from 'execa'
 
+import { bundledDecoder } from './bundled-decoder.ts'
+
 const ROOT = path.resolve(import.meta.dirname, '..')
 
 const bannerOf = (name: string): string => `// npm run generate writes this file from ${name}/api.ts.
@@ -69,7 +71,7 @@ export async function libraries(): Promise<Record<string, string>> {
     }),
     'lib/streams.js': await bundleOf('streams', { plugins: [builtinsWithoutRequire, builtClient] }),
     'lib/schemas.js': await bundleOf('schemas', {
-      plugins: [builtinsWithoutRequire, classesOfClient],
+      plugins: [builtinsWithoutRequire, classesOfClient, bundledDecoder],
       // A format loads its package at its first use.
       packages: 'external',
     }),
@@ -97,7 +99,7 @@ async function bundleOf(name: string, options: Omit<BuildOptions, 'write'> = {})
     target: 'node20',
     inject: ['packaging/node-20.ts'],
     define: { 'import.meta.filename': 'libraryFile' },
-    plugins: [builtinsWithoutRequire],
+    plugins: [builtinsWithoutRequire, bundledDecoder],
     banner: { js: bannerOf(name) },
     // A test can replace plain properties, but not esbuild's getters.
     footer: { js: 'module.exports = Object.assign({}, module.exports);' },

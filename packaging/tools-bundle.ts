@@ -4,6 +4,8 @@ import path from 'node:path'
 
 import { build, type BuildOptions, type Plugin } from 'esbuild'
 
+import { bundledDecoder } from './bundled-decoder.ts'
+
 const ROOT = path.resolve(import.meta.dirname, '..')
 
 const BANNER = `"use strict";
@@ -48,7 +50,7 @@ async function bundle(source: string, name: string, options: BuildOptions = {}):
     packages: 'external',
     // Each `import()` that is left would start Node's loader of ES modules.
     supported: { 'dynamic-import': false },
-    plugins: [placesOfSources],
+    plugins: [placesOfSources, bundledDecoder],
     banner: { js: BANNER },
     ...options,
   })

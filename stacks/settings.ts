@@ -288,7 +288,8 @@ async function readPublicKey(file: string): Promise<string> {
         `ssh-keygen -t ed25519, or name another with ssh.identityFile or aws.publicKeyFile`,
     )
   })
-  const key = decodeText(bytes).trim()
+  // The key's comment goes to EC2 too.
+  const key = decodeText(bytes, file).trim()
   if (key.includes('PRIVATE KEY')) throw new SettingsError(`${file} is a private key; name its .pub file`)
   if (!/^(ssh-ed25519|ssh-rsa) [A-Za-z0-9+/]+=*( [^\n]*)?$/.test(key)) {
     throw new SettingsError(`${file} is not a public key that EC2 accepts: one line, ssh-ed25519 or ssh-rsa`)

@@ -200,6 +200,7 @@ const FOLDERS = [
 /** Packages that only these files may import. The rest of the code uses our own types. */
 const packageHomes: Readonly<Record<string, readonly string[]>> = {
   '@peculiar/x509': ['provision/certificates/x509.ts'],
+  '@exodus/bytes': ['common/runtime/text-file.ts', 'connect/connectors/file/line-splitter.ts'],
   'reflect-metadata': ['provision/certificates/x509.ts'],
   'age-encryption': ['common/security/age.ts'],
   ssh2: ['provision/ssh/host.ts', 'provision/ssh/login.ts'],

@@ -1,6 +1,6 @@
 /** While this broker is the controller, it keeps `metadata.age` in the bucket. The snapshot has secrets, so it is sealed. */
 import { sealInTurns } from '../../common/security/age.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { decodeText, withoutHashComments } from '../../common/runtime/text-file.ts'
 import { catchUp } from '../metadata/alter-values.ts'
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import { snapshotOf, stateOfSnapshot } from '../metadata/kept-metadata.ts'
@@ -66,7 +66,8 @@ export class MetadataBackup implements Chore {
   #recipients(): string[] {
     const { config, files } = this.#options
     try {
-      const text = decodeText(files.readFile(config.get('bucket.recipients.file') ?? '') ?? Buffer.alloc(0))
+      const file = config.get('bucket.recipients.file') ?? ''
+      const text = decodeText(files.readFile(file) ?? Buffer.alloc(0), file, withoutHashComments)
       return text.match(/(?<=^\s*)age1\w+/gm) ?? []
     } catch {
       return []

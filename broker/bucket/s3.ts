@@ -1,11 +1,16 @@
 /** A real bucket, on AWS or in another S3 store. The login never comes from the instance's metadata. */
 import { hash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import type { Agent } from 'node:http'
 import { isDeepStrictEqual } from 'node:util'
 import type { Environment } from '../../common/properties/config-providers.ts'
 import { type Clock, systemClock } from '../../common/runtime/clock.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import {
+  EncodingError,
+  pemBlocks,
+  readText,
+  type ValuesOf,
+  withoutHashComments,
+} from '../../common/runtime/text-file.ts'
 import {
   type AwsLogin,
   hostAtAws,
@@ -308,7 +313,7 @@ class S3Bucket implements ObjectStore {
     return exchange(this.#agent, {
       ...signed({ method, url, headers: { ...headers, 'x-amz-content-sha256': bodyHash } }, login, scope),
       content,
-      trust: this.#read('bucket.truststore.location'),
+      trust: this.#read('bucket.truststore.location', pemBlocks),
       maxBytesOf: (status) => (status < 300 ? maxBytes : MAX_XML_BYTES),
       silenceMs,
       signal,
@@ -316,7 +321,7 @@ class S3Bucket implements ObjectStore {
   }
 
   #login(): AwsLogin {
-    const text = this.#read('bucket.login.file')
+    const text = this.#read('bucket.login.file', withoutHashComments)
     const login = text === undefined ? loginInEnvironment(this.#options.environment) : loginInFile(text)
     if (login !== undefined) return login
     const advice =
@@ -331,11 +336,12 @@ class S3Bucket implements ObjectStore {
   }
 
   /** Each attempt reads the files again, so that a renewal needs no restart. */
-  #read(setting: 'bucket.login.file' | 'bucket.truststore.location'): string | undefined {
+  #read(setting: 'bucket.login.file' | 'bucket.truststore.location', valuesOf: ValuesOf): string | undefined {
     const file = this.#config.get(setting)
     try {
-      return file === null ? undefined : decodeText(readFileSync(file))
+      return file === null ? undefined : readText(file, valuesOf)
     } catch (error) {
+      if (error instanceof EncodingError) throw new BucketError(error.message)
       const { code } = error as NodeJS.ErrnoException
       throw new BucketError(
         `${setting}=${file} cannot be read (${code}). Check the path and the file's owner`,

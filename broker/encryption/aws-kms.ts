@@ -8,6 +8,7 @@
  * KMS knows an ARN only in the region that the ARN names. A multi-Region key has a replica with an ARN of its own in
  * other regions, and each replica decrypts what another has encrypted.
  */
+import { withoutHashComments } from '../../common/runtime/text-file.ts'
 import {
   type AwsLogin,
   hostAtAws,
@@ -96,7 +97,7 @@ export class AwsKms implements MasterKey {
   }
 
   #login(): AwsLogin {
-    const text = textOf('encryption.aws.login.file', this.#options)
+    const text = textOf('encryption.aws.login.file', this.#options, withoutHashComments)
     const login = text === undefined ? loginInEnvironment(this.#options.environment) : loginInFile(text)
     if (login !== undefined) return login
     throw new Error(

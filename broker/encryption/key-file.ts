@@ -6,7 +6,7 @@ import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
 import path from 'node:path'
 import { NONCE_BYTES, TAG_BYTES } from '../../common/protocol/sealed-batch.ts'
 import { asTyped } from '../../common/runtime/as-typed.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { decodeText, withoutHashComments } from '../../common/runtime/text-file.ts'
 import type { Files } from '../storage/files.ts'
 import { CIPHER, type RandomBytes } from './data-key.ts'
 import { type MasterKey, MasterKeyLostError, type Wrapping } from './master-key.ts'
@@ -82,7 +82,7 @@ export class KeyFile implements MasterKey {
   #versions(advice: () => string): KeyVersions {
     const bytes = this.#files.readFile(this.#file)
     if (bytes === undefined) throw new Error(`${this.#file} does not exist. ${advice()}`)
-    return parseKeyFile(decodeText(bytes), this.#file)
+    return parseKeyFile(decodeText(bytes, this.#file, withoutHashComments), this.#file)
   }
 
   #howToMake(): string {

@@ -6,7 +6,7 @@ import { problemOf } from '../config/key-row.ts'
 import { ENCRYPTION_KEYS } from '../config/keys/broker-encryption.ts'
 import { parseObject } from '../metadata/json-values.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { decodeText, type ValuesOf } from '../../common/runtime/text-file.ts'
 import type { Files } from '../storage/files.ts'
 
 const TIMEOUT_MS = 5_000
@@ -71,10 +71,14 @@ type FileSetting =
   | 'encryption.aws.login.file'
 
 /** Returns the text of the file that a setting names, or undefined without the setting. */
-export function textOf(setting: FileSetting, { config, files }: ServiceOptions): string | undefined {
+export function textOf(
+  setting: FileSetting,
+  { config, files }: ServiceOptions,
+  valuesOf?: ValuesOf,
+): string | undefined {
   const file = config.get(setting)
   if (file === null) return undefined
   const bytes = files.readFile(file)
   if (bytes === undefined) throw new Error(`${setting}=${file}: the file does not exist`)
-  return decodeText(bytes)
+  return decodeText(bytes, file, valuesOf)
 }

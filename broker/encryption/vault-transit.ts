@@ -1,4 +1,5 @@
 /** A master key in the Transit engine of Vault or OpenBao. The token needs `update` on encrypt/NAME and decrypt/NAME. */
+import { pemBlocks } from '../../common/runtime/text-file.ts'
 import { object, string } from '../metadata/json-values.ts'
 import { post, type ServiceOptions, textOf, urlOf } from './key-service.ts'
 import { type MasterKey, MasterKeyLostError, type Wrapping } from './master-key.ts'
@@ -36,7 +37,7 @@ export class VaultTransit implements MasterKey {
     const url = urlOf(address, `/v1/${config.get('encryption.vault.mount')}/${action}/${this.#name}`)
     const token = this.#token()
     const headers = { 'content-type': 'application/json', 'x-vault-token': token }
-    const trust = textOf('encryption.vault.truststore.location', this.#options)
+    const trust = textOf('encryption.vault.truststore.location', this.#options, pemBlocks)
     const { status, body } = await post({ url, headers, body: JSON.stringify(asked), trust }, this.#options)
     if (status === 200) return object(body['data'], "data in Vault's reply")
     const errors = JSON.stringify(body['errors'] ?? [])

@@ -1,12 +1,11 @@
 /** Reads the certificate files that the `quorum.ssl.*` settings name. */
 import { X509Certificate } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import type { Config } from '../config/config.ts'
 import { ConfigError } from '../../common/properties/config-error.ts'
 import { CertificateFiles, type CertificateFile } from '../../common/runtime/certificate-files.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import { certificatesIn } from '../../common/runtime/pem.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { pemBlocks, readText } from '../../common/runtime/text-file.ts'
 
 type LocationKey = 'quorum.ssl.truststore.location' | 'quorum.ssl.keystore.location'
 
@@ -41,7 +40,7 @@ export function quorumCertificateExpiries(config: Config): [kind: string, expire
   ] as const
   return files.flatMap(([kind, file]) => {
     try {
-      const certificates = file === undefined ? [] : certificatesIn(decodeText(readFileSync(file.path)))
+      const certificates = file === undefined ? [] : certificatesIn(readText(file.path, pemBlocks))
       if (certificates.length === 0) return []
       return [[kind, Math.min(...certificates.map((pem) => Date.parse(new X509Certificate(pem).validTo)))]]
     } catch {

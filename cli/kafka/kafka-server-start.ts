@@ -3,7 +3,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { isOnlyController, rolesOf } from '../../broker/config/kafka-node.ts'
-import { parseProperties } from '../../common/properties/properties-file.ts'
+import { parseProperties, parsePropertyLines } from '../../common/properties/properties-file.ts'
 import {
   type DirectoryLock,
   DirectoryLockedError,
@@ -38,7 +38,7 @@ export const tool = defineTool({
   async run(given, terminal) {
     const file = settingsFileOf(given, 'config/server.properties')
     const overrides = overridesOf(given)
-    const text = await readText(file)
+    const text = await readText(file, parsePropertyLines)
     const node = nodeSettingsOf(file, new Map([...parseProperties(text), ...overrides]), terminal.streams.env)
     if (!isOnlyController(node.settings)) refuseKafkaDirectories(node.logDirs, node.metadataDirectory)
     if (given.has('daemon')) return startDaemon('kafka-server-start', 'kafkaServer.out', terminal)

@@ -1,10 +1,9 @@
 /** What connect-standalone and connect-distributed share. The process becomes the worker, and has the exit codes of Kafka's. */
-import { readFileSync } from 'node:fs'
 
 import { ConfigError } from '../../common/properties/config-error.ts'
-import { parseProperties } from '../../common/properties/properties-file.ts'
+import { parseProperties, parsePropertyLines } from '../../common/properties/properties-file.ts'
 import { LogOutput } from '../../common/runtime/log-output.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { readText } from '../../common/runtime/text-file.ts'
 import { admit } from '../../connect/config/admission.ts'
 import { connectorOfFile, type NewConnector } from '../../connect/config/connector-file.ts'
 import { type WorkerConfig, workerConfigOf } from '../../connect/config/worker-config.ts'
@@ -61,7 +60,8 @@ function connectorsIn(files: readonly string[], config: WorkerConfig, terminal: 
 
 function textOf(file: string): string {
   try {
-    return decodeText(readFileSync(file))
+    // No line of JSON begins like a comment of a properties file.
+    return readText(file, parsePropertyLines)
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     throw new ConfigError(

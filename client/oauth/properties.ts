@@ -65,7 +65,7 @@ function urlOf(properties: ClientProperties): URL | undefined {
 /** The file is read for each login, because another program renews it. */
 async function tokenInFile(url: URL): Promise<string> {
   try {
-    return decodeText(await readFile(url)).trim()
+    return decodeText(await readFile(url), url.href).trim()
   } catch (error) {
     throw new KafkaError(
       'SASL_AUTHENTICATION_FAILED',

@@ -3,10 +3,9 @@
  * `${PROVIDER:PATH:KEY}` stand for an environment variable, a property of a file, or a file in a directory.
  * `config.providers` names the providers, and a provider's class says which of these it reads.
  */
-import { readFileSync } from 'node:fs'
 import path from 'node:path'
-import { decodeText } from '../runtime/text-file.ts'
-import { parseProperties } from './properties-file.ts'
+import { readText, type ValuesOf } from '../runtime/text-file.ts'
+import { parseProperties, parsePropertyLines } from './properties-file.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
@@ -28,7 +27,8 @@ const KINDS: Readonly<Record<string, (wanted: Wanted) => string | undefined>> = 
     const allowed = new RegExp(`^(?:${param('allowlist.pattern') ?? '.*'})$`)
     return allowed.test(key) ? environment[key] : undefined
   },
-  FileConfigProvider: (wanted) => parseProperties(textOf(wanted.path, wanted)).get(wanted.key),
+  FileConfigProvider: (wanted) =>
+    parseProperties(textOf(wanted.path, wanted, parsePropertyLines)).get(wanted.key),
   DirectoryConfigProvider: (wanted) => textOf(path.join(wanted.path, wanted.key), wanted),
 }
 
@@ -82,9 +82,9 @@ export function resolveReferences<Entry extends Resolvable>(
   }
 }
 
-function textOf(file: string, { param }: Wanted): string {
+function textOf(file: string, { param }: Wanted, valuesOf?: ValuesOf): string {
   const allowed = param('allowed.paths')?.split(',') ?? ['/']
   const isAllowed = allowed.some((folder) => !path.relative(folder.trim(), file).startsWith('..'))
   if (!isAllowed) throw new Error(`${file} is not in allowed.paths`)
-  return decodeText(readFileSync(file))
+  return readText(file, valuesOf)
 }

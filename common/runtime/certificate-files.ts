@@ -3,10 +3,10 @@
  * replacing its file, without a restart. Open connections stay open, and the next connection uses the new
  * certificate.
  */
-import { readFileSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { type SecureContext, createSecureContext } from 'node:tls'
 import type { Logger } from './logger.ts'
-import { decodeText } from './text-file.ts'
+import { pemBlocks, readText } from './text-file.ts'
 
 /** A file, and the setting that names it, for error messages. */
 export interface CertificateFile {
@@ -83,7 +83,7 @@ export function stateOfFile(path: string): string {
 
 function textOf({ key, path }: CertificateFile): string {
   try {
-    return decodeText(readFileSync(path))
+    return readText(path, pemBlocks)
   } catch (error) {
     throw new Error(`${key}=${path} cannot be read: ${(error as Error).message}`, { cause: error })
   }

@@ -1,51 +1,85 @@
 /**
- * Reads and writes text files as people save them: in UTF-8 or UTF-16 (which Windows PowerShell writes), with or
- * without a byte order mark, and with any line ends. If a file is neither, it is read as Latin-1, the encoding in
- * which Java reads properties files.
+ * Turns the bytes of a file into text. It reads UTF-8, and UTF-16 with a byte order mark, which Windows PowerShell writes.
+ * Other bytes do no harm in a comment. In a value they are refused, so no value is passed on altered.
  */
+import { readFileSync, statSync } from 'node:fs'
+import { inspect } from 'node:util'
 
-const BYTE_ORDER_MARK = '\uFEFF'
+import { getBOMEncoding, legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 
-/** Returns the text of a file, without its byte order mark. */
-export function decodeText(bytes: Uint8Array): string {
-  // A single carriage return also ends a line, but YAML parsers and OpenSSL do not know that. Replacing it keeps
-  // every position in the text.
-  return decoded(bytes, encodingOf(bytes)).replaceAll(/\r(?!\n)/g, '\n')
+/** The message names the file, the line and the fix. It never has the value, which may be a secret. */
+export class EncodingError extends Error {
+  override readonly name = 'EncodingError'
 }
 
-/**
- * Encodes a new text for the file whose present content is `before`: in its encoding, and with a byte order mark if
- * it has one.
- */
-export function encodeTextLike(before: Uint8Array, text: string): Buffer {
-  const encoding = encodingOf(before)
-  const bytes = Buffer.from(
-    `${hasMark(before, encoding) ? BYTE_ORDER_MARK : ''}${text}`,
-    encoding === 'utf-8' ? 'utf8' : 'utf16le',
-  )
-  return encoding === 'utf-16be' ? bytes.swap16() : bytes
+/** Returns all that counts in a text, in any shape. So the parser of a format can say what a comment is. */
+export type ValuesOf = (text: string) => unknown
+
+export const pemBlocks: ValuesOf = (text) => text.match(/-----BEGIN .*?-----END /gs)
+/** For lists of keys. The words after an SSH key are a comment too. */
+export const withoutHashComments: ValuesOf = (text) =>
+  text.replaceAll(/(^|\s)[#;].*|(\sAAAA\S+)[ \t].*/gm, '$1$2')
+/** For JavaScript, Protobuf and JSON. */
+export const withoutSlashComments: ValuesOf = (text) =>
+  text.replaceAll(/((["'`])(?:\\.|(?!\2)[^\\])*\2|\\.)|\/\/[^\n]*|\/\*.*?\*\//gs, '$1')
+
+/** Throws the errors of the file system, and those of `decodeText`. */
+export function readText(file: string, valuesOf?: ValuesOf): string {
+  return decodeText(readFileSync(file), file, valuesOf)
 }
 
-type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
-
-/** Without a byte order mark, the first character decides. It is ASCII, so in UTF-16 one of its two bytes is 0. */
-function encodingOf([first, second]: Uint8Array): Encoding {
-  if (first === undefined || second === undefined) return 'utf-8'
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'
-  return 'utf-8'
-}
-
-function hasMark(bytes: Uint8Array, encoding: Encoding): boolean {
-  return new TextDecoder(encoding, { ignoreBOM: true })
-    .decode(bytes.subarray(0, 4))
-    .startsWith(BYTE_ORDER_MARK)
-}
-
-function decoded(bytes: Uint8Array, encoding: Encoding): string {
-  try {
-    return new TextDecoder(encoding, { fatal: encoding === 'utf-8' }).decode(bytes)
-  } catch {
-    return Buffer.from(bytes).toString('latin1')
+/** Throws an EncodingError that names `source`. Without `valuesOf`, the format has no comments. */
+export function decodeText(bytes: Uint8Array, source: string, valuesOf: ValuesOf = String): string {
+  const text = lossyText(bytes)
+  // UTF-16 without a mark is often valid UTF-8, but no line of a text begins with a zero.
+  if (/^.?\0|\n\0/s.test(text)) {
+    const line = text.slice(0, text.indexOf('\0')).split('\n').length
+    const fix = fixOf(source, unmarkedUtf16(bytes), 'UTF-16 without a byte order mark')
+    throw new EncodingError(`Line ${line} of ${source} has zero bytes, so it is not UTF-8. ${fix}`)
   }
+  const line = text.includes('\uFFFD') ? lineOfLoss(bytes, valuesOf) : undefined
+  if (line === undefined) return text
+  // iconv would garble the letters that are in UTF-8 already.
+  const isMixed = getBOMEncoding(bytes) !== null || /[^\p{ASCII}\uFFFD]/u.test(text)
+  const fix = isMixed
+    ? 'Type that line again, and save it as UTF-8.'
+    : fixOf(source, 'WINDOWS-1252', 'Latin-1')
+  throw new EncodingError(`Line ${line} of ${source} is not UTF-8. ${fix}`)
+}
+
+/** Has U+FFFD for what cannot be decoded. Only for a text that is searched or compared, and never passed on. */
+export function lossyText(bytes: Uint8Array): string {
+  // YAML parsers and OpenSSL do not know that a single carriage return ends a line.
+  return legacyHookDecode(bytes).replaceAll(/\r(?!\n)/g, '\n')
+}
+
+/** The first line in which a value has bytes that cannot be decoded. */
+export function lineOfLoss(bytes: Uint8Array, valuesOf: ValuesOf = String): number | undefined {
+  // A file may really have U+FFFD, as EF BF BD or as FFFD. This makes it U+FFFC, and leaves valid bytes valid.
+  const text = lossyText(bytes.map((byte) => (byte === 0xbd || byte === 0xfd ? byte - 1 : byte)))
+  const numbered = text
+    .split('\n')
+    .map((line, index) => line.replaceAll('\uFFFD', `\uFFFD${index + 1}\uFFFD`))
+  const whole = { depth: null, maxArrayLength: null, maxStringLength: null }
+  const line = /\uFFFD(\d+)\uFFFD/.exec(inspect(valuesOf(numbered.join('\n')), whole))?.[1]
+  return line === undefined ? undefined : Number(line)
+}
+
+/** Only for messages: nothing is decoded by this guess. */
+export function unmarkedUtf16(bytes: Uint8Array): 'UTF-16LE' | 'UTF-16BE' | undefined {
+  const zeros = Array.from(bytes.subarray(0, 4), (byte) => (byte === 0 ? '0' : 'x')).join('')
+  return ({ x0x0: 'UTF-16LE', '0x0x': 'UTF-16BE' } as const)[zeros]
+}
+
+/** The command keeps the file's permissions, and replaces it only if all of it was converted. */
+function fixOf(source: string, encoding: string | undefined, title: string): string {
+  if (encoding === undefined || process.platform === 'win32' || !isFile(source)) return 'Save it as UTF-8.'
+  return (
+    `Save it as UTF-8. If it is in ${title}, type:\n  f='${source.replaceAll("'", String.raw`'\''`)}'; ` +
+    `cp -p "$f" "$f.utf8" && iconv -f ${encoding} -t UTF-8 "$f" > "$f.utf8" && mv "$f.utf8" "$f"`
+  )
+}
+
+function isFile(source: string): boolean {
+  return statSync(source, { throwIfNoEntry: false })?.isFile() ?? false
 }

@@ -6,10 +6,9 @@
  *
  * Errors never quote the text, because it contains passwords.
  */
-import { readFileSync } from 'node:fs'
 import { ConfigError } from '../properties/config-error.ts'
 import { systemProperty } from '../properties/system-properties.ts'
-import { decodeText } from '../runtime/text-file.ts'
+import { readText } from '../runtime/text-file.ts'
 
 export interface LoginModule {
   /** Empty outside of a section, as in `sasl.jaas.config`. */
@@ -42,8 +41,9 @@ export function modulesInFile(kafkaOpts: string, wanted: readonly string[]): Log
   if (file === undefined) return []
   let text: string
   try {
-    text = decodeText(readFileSync(file))
+    text = readText(file, (source) => parseJaas(source, file))
   } catch (error) {
+    if (error instanceof ConfigError) throw error
     throw new ConfigError(`KAFKA_OPTS: cannot read the JAAS file: ${(error as Error).message}`)
   }
   const sections = Map.groupBy(parseJaas(text, file), ({ section }) => section)

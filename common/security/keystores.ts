@@ -6,7 +6,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { ConfigError } from '../properties/config-error.ts'
-import { decodeText } from '../runtime/text-file.ts'
+import { decodeText, EncodingError, lossyText, pemBlocks } from '../runtime/text-file.ts'
 import { PasswordError, readJavaStore, type Store } from './java-stores.ts'
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024
@@ -91,10 +91,11 @@ async function read<Result>(
   try {
     if (path === undefined)
       return await use(readPem(KEYS[kind].inline.map((key) => settings.get(key)).join('\n')))
-    return await use(await readStore(await contentOf(path), settings, kind))
+    return await use(await readStore(path, settings, kind))
   } catch (error) {
     const isFromSystem = 'syscall' in (error as Error)
-    const reason = error instanceof ConfigError || isFromSystem ? (error as Error).message : 'it is damaged'
+    const isExplained = error instanceof ConfigError || error instanceof EncodingError
+    const reason = isExplained || isFromSystem ? (error as Error).message : 'it is damaged'
     const where = path === undefined ? setting : `${setting}=${path}`
     throw new ConfigError(`${where} cannot be used: ${reason}`, isFromSystem ? { cause: error } : {})
   }
@@ -107,7 +108,8 @@ async function contentOf(path: string): Promise<Buffer> {
   return readFile(path)
 }
 
-async function readStore(bytes: Buffer, settings: StoreSettings, kind: StoreKind): Promise<Store> {
+async function readStore(path: string, settings: StoreSettings, kind: StoreKind): Promise<Store> {
+  const bytes = await contentOf(path)
   const { password } = KEYS[kind]
   const store = await readJavaStore(bytes, settings.get(password)).catch((error: unknown) => {
     throw error instanceof PasswordError
@@ -115,8 +117,9 @@ async function readStore(bytes: Buffer, settings: StoreSettings, kind: StoreKind
       : error
   })
   if (store !== undefined) return store
-  const text = decodeText(bytes)
-  if (text.includes('-----BEGIN ')) return readPem(text)
+  // UTF-16 without a byte order mark has zeros between the letters. It gets the message of decodeText.
+  if (lossyText(bytes).replaceAll('\0', '').includes('-----BEGIN '))
+    return readPem(decodeText(bytes, path, pemBlocks))
   const type = settings.get(KEYS[kind].type) ?? 'JKS'
   const advice = FORMATS.includes(type.toUpperCase())
     ? ''

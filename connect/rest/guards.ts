@@ -1,14 +1,13 @@
 /** Who may call the REST API. A worker on loopback must also keep out the web pages that its user visits. */
 import { hash, timingSafeEqual } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { hostname } from 'node:os'
 
 import { askedName, isOwnName } from '../../common/http/host.ts'
 import { ConfigError } from '../../common/properties/config-error.ts'
-import { parseProperties } from '../../common/properties/properties-file.ts'
+import { parseProperties, parsePropertyLines } from '../../common/properties/properties-file.ts'
 import { isLoopback } from '../../common/runtime/loopback.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { readText } from '../../common/runtime/text-file.ts'
 import type { Listener } from '../config/worker-config.ts'
 import type { WorkerSettings } from '../config/worker-keys.ts'
 import { Refusal } from '../worker/worker-parts.ts'
@@ -57,7 +56,7 @@ export function checkLogin(file: string, { headers }: IncomingMessage, response:
 /** Returns `name:password` for each user. */
 export function loginsIn(file: string): string[] {
   try {
-    const users = [...parseProperties(decodeText(readFileSync(file)))].filter(
+    const users = [...parseProperties(readText(file, parsePropertyLines))].filter(
       ([, password]) => password.trim() !== '',
     )
     if (users.length === 0) throw new Error('it has no line NAME=PASSWORD')

@@ -6,7 +6,7 @@ import { readBody, TooLongError } from '../../common/http/body.ts'
 import { type HttpServer, serve, type ServerTls } from '../../common/http/server.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { ConfigError } from '../../common/properties/config-error.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { decodeText, EncodingError } from '../../common/runtime/text-file.ts'
 import { configOf, jsonOf } from '../config/connector-file.ts'
 import type { Listener, WorkerConfig } from '../config/worker-config.ts'
 import { jsonText } from '../convert/json-text.ts'
@@ -89,7 +89,8 @@ export class RestServer {
     try {
       send(await this.#answer(listener, request, response))
     } catch (error) {
-      const status = error instanceof Refusal ? error.status : error instanceof ConfigError ? 400 : 500
+      const isBadRequest = error instanceof ConfigError || error instanceof EncodingError
+      const status = error instanceof Refusal ? error.status : isBadRequest ? 400 : 500
       send([status, { error_code: status, message: messageOf(error) }])
     }
   }
@@ -108,8 +109,8 @@ export class RestServer {
     const body = await bodyOf(request)
     return dispatch(this.routes, request.method!, pathname, {
       query,
-      json: () => jsonOf(decodeText(body)),
-      keys: () => configOf(decodeText(body)),
+      json: () => jsonOf(decodeText(body, 'the request')),
+      keys: () => configOf(decodeText(body, 'the request')),
     })
   }
 }

@@ -72,7 +72,7 @@ export class KeptFile {
 export async function readLedger(file: string, clock: Clock, logger: Logger): Promise<Ledger> {
   try {
     const ledger = pruned(
-      merged(EMPTY_LEDGER, JSON.parse(decodeText(await readFile(file))) as Ledger),
+      merged(EMPTY_LEDGER, JSON.parse(decodeText(await readFile(file), file)) as Ledger),
       clock.now(),
     )
     if (ledger.episodes.some(({ key, finding, sent }) => [key, finding.kind, sent].includes(undefined!)))
@@ -93,7 +93,7 @@ export async function readWork(file: string, clock: Clock): Promise<Work | null>
   try {
     const ageMs = clock.now() - (await stat(file)).mtimeMs
     if (Math.abs(ageMs) >= PLANNED_FOR_MS) return null
-    const { nodes } = JSON.parse(decodeText(await readFile(file))) as PlannedWork
+    const { nodes } = JSON.parse(decodeText(await readFile(file), file)) as PlannedWork
     return { nodes: nodes.filter(Number.isInteger), leftMs: Math.round(PLANNED_FOR_MS - Math.max(0, ageMs)) }
   } catch {
     return null

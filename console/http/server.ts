@@ -7,7 +7,7 @@ import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { type HttpServer, serve, type ServerTls, type Serving } from '../../common/http/server.ts'
 import { replaceFileSync } from '../../common/runtime/replace-file.ts'
 import { ConfigError } from '../../common/properties/config-error.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { pemBlocks, readText } from '../../common/runtime/text-file.ts'
 import type { Context, Part } from '../parts.ts'
 import { ADDRESS_FILE, type WebSettings } from '../settings.ts'
 import { urlOf } from '../web-address.ts'
@@ -106,7 +106,7 @@ function tlsOf({ clock, logger }: Context, tls: NonNullable<WebSettings['tls']>)
 
 function certificateOf({ certificateFile, keyFile }: NonNullable<WebSettings['tls']>): SecureContextOptions {
   try {
-    const [cert, key] = [certificateFile, keyFile].map((file) => decodeText(readFileSync(file)))
+    const [cert, key] = [certificateFile, keyFile].map((file) => readText(file, pemBlocks))
     const options = { cert, key, minVersion: 'TLSv1.2' } as const
     createSecureContext(options)
     return options

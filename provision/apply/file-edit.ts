@@ -3,11 +3,12 @@
  * command fails before anything has changed on the hosts, the old file is put back. If something has changed, the new file
  * stays, so that the same command or `apply` can complete the change.
  */
-import { readFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { copyFile, readFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import { replaceFile as replaceBytes } from '../../common/runtime/replace-file.ts'
-import { decodeText, encodeTextLike } from '../../common/runtime/text-file.ts'
+import { lineOfLoss, lossyText } from '../../common/runtime/text-file.ts'
 import type { Done } from './apply.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 
@@ -25,22 +26,32 @@ export async function whileWritten<T>(
   verb: string,
   work: () => Promise<T>,
 ): Promise<T> {
+  const bytesBefore = await readFile(edit.path)
   if (edit.textAfter !== edit.textBefore) await replaceFile(edit.path, edit.textAfter)
   try {
     return await work()
   } catch (error) {
-    throw await putBack(edit, done, verb, error)
+    throw await putBack(edit, bytesBefore, done, verb, error)
   }
 }
 
-/** Replaces the file in one step, with the same permissions and encoding. */
+/** Replaces the file in one step, as UTF-8 with the same permissions. If that loses letters of a comment, a copy keeps them. */
 export async function replaceFile(file: string, text: string): Promise<void> {
-  await replaceBytes(file, encodeTextLike(await readFile(file), text))
+  const line = existsSync(file) ? lineOfLoss(await readFile(file)) : undefined
+  if (line !== undefined) {
+    const copy = `${file}.${Date.now()}.bak`
+    await copyFile(file, copy)
+    process.stderr.write(
+      `The comment in line ${line} of ${file} is not UTF-8, so the edit writes \uFFFD for such letters. The former file is kept as ${copy}\n`,
+    )
+  }
+  await replaceBytes(file, text)
 }
 
 /** Puts the old file back if necessary. Returns the error for the operator. */
 async function putBack(
   { path: file, textBefore, textAfter }: FileEdit,
+  bytesBefore: Buffer,
   { changes, deeds }: Done,
   verb: string,
   error: unknown,
@@ -53,8 +64,8 @@ async function putBack(
       { cause: error },
     )
   }
-  if (textAfter !== textBefore && decodeText(await readFile(file)) === textAfter)
-    await replaceFile(file, textBefore)
+  if (textAfter !== textBefore && lossyText(await readFile(file)) === textAfter)
+    await replaceBytes(file, bytesBefore)
   return new ProvisionError(`${error.message}\nNothing was changed on the hosts, and ${name} is as it was.`, {
     cause: error,
   })

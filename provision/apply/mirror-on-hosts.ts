@@ -1,15 +1,14 @@
 /** Gives the verb `mirror` a cluster on hosts. Commands run on one host. They take no lock, so no other run can hold up a fail-over. */
-import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 
 import { systemClock } from '../../common/runtime/clock.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
 import type { Reports } from '../../mirror/commands/reports.ts'
 import { parseClusterFile } from '../cluster-file/cluster-file.ts'
 import { MIRROR } from '../cluster-file/companions/mirror.ts'
 import { withMirror } from '../cluster-file/edit.ts'
 import { bootstrapOf, clusterFolder } from '../cluster-file/inventory.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import { HOME, USER } from '../commands/host-layout.ts'
 import { releaseProgram } from '../commands/on-host.ts'
 import { audited } from '../hosts/audit.ts'
@@ -148,7 +147,7 @@ async function install(
       'the mirror is a key of cluster.yaml, and there is no such file. Pass --cluster FILE',
     )
   const name = path.basename(file.path)
-  const before = decodeText(await readFile(file.path))
+  const before = readYamlText(file.path)
   const text = withMirror(before, settings, file.mirror, name, file.environment)
   const edited = { ...target, clusterFile: parseClusterFile(text, file.path, file.environment) }
   const quiet = { ...options, progress: silentProgress }

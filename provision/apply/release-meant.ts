@@ -3,11 +3,10 @@
  * names it. `release:` without a value means the release that the hosts use. Without the key, `apply` installs the release
  * of the checkout that runs, and the verbs that add, remove or replace a node keep the release in use.
  */
-import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { decodeText } from '../../common/runtime/text-file.ts'
 import { withRelease } from '../cluster-file/edit.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import { whileWritten, type FileEdit } from './file-edit.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import type { Done } from './apply.ts'
@@ -70,6 +69,6 @@ async function editOf(file: ClusterFile, ids: readonly string[]): Promise<FileEd
       `${name} names one release, but machines of two architectures need two. Write "release:" without a value: then each host keeps the release that it uses`,
     )
   }
-  const textBefore = decodeText(await readFile(place))
+  const textBefore = readYamlText(place)
   return { path: place, textBefore, textAfter: withRelease(textBefore, ids[0]!, name, environment) }
 }

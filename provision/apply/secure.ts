@@ -4,15 +4,14 @@
  * From `none` to `optional` takes one rolling restart. Between `optional` and `required`, nothing restarts and nothing else
  * changes. No run stores how far it has come: the same command looks again and does the rest.
  */
-import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { withSecurity } from '../cluster-file/edit.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
 import { publicAddresses } from '../cluster-file/public-address.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import { securityModeOn } from '../cluster/security-mode.ts'
 import { formatUnsecuredClients, unsecuredClientsOn } from '../cluster/unsecured-clients.ts'
 import { BROKERS_PORT, BROKER_UNIT } from '../commands/host-layout.ts'
@@ -178,7 +177,7 @@ async function whileInFile(
   const done: Done = { changes: [], deeds: [] }
   if (file === undefined || file.security === security) await work(done)
   else {
-    const textBefore = decodeText(await readFile(file.path))
+    const textBefore = readYamlText(file.path)
     const textAfter = withSecurity(textBefore, security, path.basename(file.path), file.environment)
     await whileWritten({ path: file.path, textBefore, textAfter }, done, 'command', () => work(done))
   }

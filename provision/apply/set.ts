@@ -3,13 +3,12 @@
  * restart. It changes nothing else, not even the release. If cluster.yaml has other edits that were not applied yet, it
  * refuses.
  */
-import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import { rowOfSetting } from '../../broker/config/listener-keys.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import { carryOut, type Done } from './apply.ts'
 import { withSettings, type SettingChange } from '../cluster-file/edit.ts'
 import { whileWritten, type FileEdit } from './file-edit.ts'
@@ -101,7 +100,7 @@ export async function setHosts(
 export async function requestOf(target: HostsTarget, changes: readonly SettingChange[]): Promise<SetRequest> {
   const file = writableFile(target)
   refuseWrong(changes)
-  const textBefore = decodeText(await readFile(file.path))
+  const textBefore = readYamlText(file.path)
   const { environment } = file
   const name = path.basename(file.path)
   const textAfter = withSettings(textBefore, changes, name, environment)

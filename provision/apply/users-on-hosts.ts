@@ -1,14 +1,13 @@
 /** Gives the verbs for users a cluster on hosts. They work while hosts are down, because the quorum keeps users and rights. */
-import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import { systemClock } from '../../common/runtime/clock.ts'
 import { certificatesIn } from '../../common/runtime/pem.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
 import { authorityPlace, issueUserCertificate } from '../certificates/cluster-authority.ts'
 import { readHostCertificates } from '../certificates/host-certificates.ts'
 import { parseClusterFile } from '../cluster-file/cluster-file.ts'
 import { bootstrapByListener, bootstrapOf } from '../cluster-file/inventory.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import { audited } from '../hosts/audit.ts'
 import { settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
@@ -147,7 +146,7 @@ function usersOnHosts(
     async edit(change, key = 'users') {
       // A cluster may have only an inventory.
       if (target.clusterFile === undefined) return
-      const text = change(decodeText(await readFile(file.path)))
+      const text = change(readYamlText(file.path))
       parseClusterFile(text, file.path, file.environment)
       await replaceFile(file.path, text)
       progress.line(`  changed ${key} in ${path.basename(file.path)}`)

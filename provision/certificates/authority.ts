@@ -17,7 +17,7 @@ import path from 'node:path'
 import { replaceFile } from '../../common/runtime/replace-file.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { certificatesIn, keyIn } from '../../common/runtime/pem.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { decodeText, pemBlocks } from '../../common/runtime/text-file.ts'
 import { assertShareable } from '../secrets/guard.ts'
 import { hasSecretsFile, secretsFileOf } from '../secrets/secrets-file.ts'
 import { issueLeaf, makeAuthority, type KeyAndCertificate } from './x509.ts'
@@ -76,7 +76,7 @@ export class Authority {
       throw new ProvisionError(`${file} cannot be read: ${error.message}`)
     })
     if (bytes === undefined) return undefined
-    const text = decodeText(bytes)
+    const text = decodeText(bytes, file, pemBlocks)
     const [key, certificates] = [keyIn(text), certificatesIn(text)]
     if (key === undefined || certificates.length === 0) {
       throw new ProvisionError(

@@ -21,7 +21,7 @@ import { isKeyFile } from '../../broker/config/keys/broker-encryption.ts'
 import { decodeWrappedKey, type WrappedKey } from '../../broker/encryption/wrapped-key.ts'
 import { meaningOf } from '../../broker/metadata/keys.ts'
 import type { Entry } from '../../broker/metadata/store.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { lossyText } from '../../common/runtime/text-file.ts'
 import { nodeFiles } from '../../broker/storage/files.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { masterKeysIn } from '../cluster-file/security.ts'
@@ -56,7 +56,7 @@ export class KeptKey {
       return key
     }
     try {
-      const key = new KeptKey(name, file, [...parseKeyFile(decodeText(readFileSync(file)), file).values()])
+      const key = new KeptKey(name, file, [...parseKeyFile(lossyText(readFileSync(file)), file).values()])
       key.#saved = Promise.resolve()
       return key
     } catch (error) {
@@ -122,7 +122,7 @@ export class KeptKey {
   #retired(): KeyVersions {
     const bytes = nodeFiles.readFile(this.retiredFile)
     try {
-      return bytes === undefined ? new Map() : parseKeyFile(decodeText(bytes), this.retiredFile)
+      return bytes === undefined ? new Map() : parseKeyFile(lossyText(bytes), this.retiredFile)
     } catch (error) {
       throw new ProvisionError(
         `${(error as Error).message}. Restore the file from your copy, or move it away`,

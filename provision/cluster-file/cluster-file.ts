@@ -18,7 +18,7 @@ import type { ListenerPlace, ListenerSettings } from './listeners.ts'
 import type { SecurityMode, TlsFiles, TopicSettings, UserSettings, UsersFile } from './security.ts'
 import type { Oauth, TeamSettings } from './oauth.ts'
 import { withQueues, type QueueSettings } from './queues.ts'
-import { parseYaml, type Mistake, type YamlSource } from './yaml-source.ts'
+import { parseYaml, type Mistake, type YamlSource, yamlValues } from './yaml-source.ts'
 import { withPrefix, type BucketSettings } from './bucket.ts'
 import type { SchemasSettings } from './companions/schemas.ts'
 import type { MirrorSettings } from './companions/mirror.ts'
@@ -278,7 +278,7 @@ async function textOf(file: string): Promise<string> {
       },
     ])
   })
-  return decodeText(bytes)
+  return decodeText(bytes, file, yamlValues)
 }
 
 /** The document after the check against the schema: defaults are filled in, but paths are still as written. */

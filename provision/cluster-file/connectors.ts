@@ -1,9 +1,8 @@
 /** Describes the worker of Connect. Reads `connectors` and `connect` of cluster.yaml with the connectors' files, and checks what needs no plugin. */
-import { readFileSync } from 'node:fs'
 import path from 'node:path'
 
-import { parseProperties } from '../../common/properties/properties-file.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { parseProperties, parsePropertyLines } from '../../common/properties/properties-file.ts'
+import { EncodingError, readText } from '../../common/runtime/text-file.ts'
 import { asTyped, isJsonAfterComment } from '../../connect/config/connector-file.ts'
 import { parseNumbersBy } from '../../connect/convert/json-text.ts'
 import type { Properties } from '../../connect/plugin/settings.ts'
@@ -142,12 +141,13 @@ function checkKeys(name: string, keys: Properties, report: (key: string, message
 function keysIn(file: string): WrittenKeys {
   let keys: Readonly<Record<string, unknown>>
   try {
-    const text = decodeText(readFileSync(file))
+    const text = readText(file, parsePropertyLines)
     if (!/^\s*[{[]/.test(text) && !isJsonAfterComment(text)) return Object.fromEntries(parseProperties(text))
     const whole = parseNumbersBy(asTyped, text) as Record<string, unknown>
     const { name, config } = whole
     keys = typeof config === 'object' ? { ...config, ...(name !== undefined && { name }) } : whole
   } catch (cause) {
+    if (cause instanceof EncodingError) throw cause
     // The parser's message quotes the text, which may have a secret.
     const { code, message } = cause as NodeJS.ErrnoException
     const why =

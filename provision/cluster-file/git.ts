@@ -2,7 +2,7 @@
 import { realpath } from 'node:fs/promises'
 import path from 'node:path'
 
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { lossyText } from '../../common/runtime/text-file.ts'
 
 export interface Commit {
   readonly id: string
@@ -120,5 +120,5 @@ async function git(folder: string, ...words: string[]): Promise<string | undefin
     timeout: TIMEOUT_MS,
     env: { GIT_TERMINAL_PROMPT: '0' },
   })
-  return failed ? undefined : decodeText(Buffer.from(stdout))
+  return failed ? undefined : lossyText(stdout)
 }

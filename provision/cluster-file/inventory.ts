@@ -123,7 +123,7 @@ export async function readInventory(file: string): Promise<Inventory> {
   const bytes = await readFile(file).catch((error: unknown) => {
     throw new Error(`the inventory ${file} cannot be read: ${(error as Error).message}`)
   })
-  const value = parseJson(decodeText(bytes), file)
+  const value = parseJson(decodeText(bytes, file), file)
   return isObject(value) && 'nodes' in value ? checked(value, file) : inventoryFromOutputs(value, file)
 }
 
@@ -239,7 +239,7 @@ async function outputsOfStack(
       `${path.basename(file.path)} has no addresses, and ${state} does not exist. Make the machines first: npm run deploy`,
     )
   })
-  return { outputs: parseJson(decodeText(bytes), state), source: state }
+  return { outputs: parseJson(decodeText(bytes, state), state), source: state }
 }
 
 function outputIn(outputs: unknown, name: string): unknown {

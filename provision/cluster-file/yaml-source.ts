@@ -9,6 +9,7 @@ import {
   type Document,
   type YAMLError,
 } from 'yaml'
+import { readText, type ValuesOf } from '../../common/runtime/text-file.ts'
 import { lineEnd } from './yaml-edit.ts'
 import { missingSpaceIn, slipIn, type Slip } from './yaml-slips.ts'
 
@@ -32,6 +33,13 @@ export interface YamlSource {
   placeOf(path: ValuePath): string
   /** Returns the place of a key. */
   placeOfKey(path: ValuePath): string
+}
+
+export const yamlValues: ValuesOf = (text) => parseYaml(text, '').value
+
+/** Throws if the file cannot be read, or if a value cannot be decoded. */
+export function readYamlText(file: string): string {
+  return readText(file, yamlValues)
 }
 
 export function parseYaml(text: string, file: string): YamlSource {

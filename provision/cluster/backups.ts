@@ -93,7 +93,7 @@ export async function readSnapshot(file: string): Promise<MetadataSnapshot> {
   })
   try {
     // The checksum is that of the text with LF line ends.
-    return decodeSnapshot(decodeText(bytes).replaceAll('\r\n', '\n'))
+    return decodeSnapshot(decodeText(bytes, file).replaceAll('\r\n', '\n'))
   } catch (error) {
     throw new ProvisionError(`${file}: ${(error as Error).message}`)
   }

@@ -11,7 +11,7 @@ import type { MetadataImage, MissingKey, TopicImage } from '../../broker/metadat
 import { meaningOf } from '../../broker/metadata/keys.ts'
 import type { Entry } from '../../broker/metadata/store.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { lossyText } from '../../common/runtime/text-file.ts'
 import { readFile } from '../commands/files.ts'
 import { BROKER_UNIT, CONFIG_FILES } from '../commands/host-layout.ts'
 import { KEYS_FOLDER, parseMasterKeys, readMasterKeys } from '../commands/topic-keys.ts'
@@ -60,7 +60,7 @@ export function keyFilesOf(contents: ReadonlyMap<string, Buffer>): KeyFiles {
 /** A damaged file has no versions. */
 export function versionsIn(content: Buffer): ReadonlyMap<string, Buffer> {
   try {
-    return parseKeyFile(decodeText(content), '')
+    return parseKeyFile(lossyText(content), '')
   } catch {
     return new Map()
   }

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 
 import { stringify } from 'yaml'
 
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { decodeText, withoutHashComments } from '../../common/runtime/text-file.ts'
 import { operator } from './audit.ts'
 import { parseClusterFile, type ClusterFile } from '../cluster-file/cluster-file.ts'
 import { addedMetricsPort } from '../cluster-file/console.ts'
@@ -189,7 +189,7 @@ async function readKnownHosts(file: string): Promise<string> {
     if (error.code === 'ENOENT') return Buffer.alloc(0)
     throw new ProvisionError(`${file} cannot be read: ${error.message}`)
   })
-  return decodeText(bytes)
+  return decodeText(bytes, file, withoutHashComments)
 }
 
 function defaultsFor({ cluster, nodes }: Inventory): ClusterFile {

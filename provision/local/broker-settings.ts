@@ -10,7 +10,6 @@ import { mkdir, readFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import process from 'node:process'
 
-import { replaceFile } from '../../common/runtime/replace-file.ts'
 import { automaticProcesses } from '../../broker/config/node-brokers.ts'
 import { brokerIdsOf } from '../../common/broker-ids.ts'
 import {
@@ -20,6 +19,7 @@ import {
 } from '../../common/properties/properties-file.ts'
 import { asTyped } from '../../common/runtime/as-typed.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
+import { replaceFile } from '../apply/file-edit.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { PROCESSES, processesOf } from '../plan/plan.ts'
@@ -246,7 +246,7 @@ function withListeners(text: string, cluster: LocalCluster, broker: LocalBroker)
 
 async function readText(file: string): Promise<string | undefined> {
   try {
-    return decodeText(await readFile(file))
+    return decodeText(await readFile(file), file, parsePropertyLines)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw new ProvisionError(`cannot read ${file}: ${(error as Error).message}`)

@@ -1,11 +1,10 @@
 /** Gives the cluster on this machine its bucket. The marker file remembers the options --bucket and --bucket-*. */
 import { existsSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import { replaceFile } from '../../common/runtime/replace-file.ts'
 import { readMetaProperties } from '../../broker/storage/directories/meta-properties.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { readText, withoutHashComments } from '../../common/runtime/text-file.ts'
 import { labelOf } from '../../common/security/age.ts'
 import {
   refuseLeaving,
@@ -153,7 +152,7 @@ function askHere(bucket: LocalBucket): AskBucket {
 
 async function recipientsOf({ recipientsFile }: LocalCluster): Promise<string[]> {
   if (!existsSync(recipientsFile)) return []
-  return decodeText(await readFile(recipientsFile)).match(/(?<=^\s*)age1\w+/gm) ?? []
+  return readText(recipientsFile, withoutHashComments).match(/(?<=^\s*)age1\w+/gm) ?? []
 }
 
 async function clusterIdOf(cluster: LocalCluster): Promise<string | undefined> {

@@ -3,13 +3,13 @@
  * without it (console-local.ts).
  */
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import { readMetrics } from '../../common/http/read-metrics.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
 import type { Readiness } from '../../diagnosis/readiness.ts'
 import { COMPANIONS, secretPartsOf, type Listed } from '../cluster-file/companions/list.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Installer } from '../steps/companions/installer.ts'
@@ -119,7 +119,7 @@ export async function desiredHere({
   const able = COMPANIONS.filter(({ name }) => 'localFiles' in INSTALLERS[name])
   if (able.length === 0) return new Map()
   const file = partOf(
-    decodeText(await readFile(servicesFile)),
+    readYamlText(servicesFile),
     servicesFile,
     able.flatMap(({ keys }) => Object.keys(keys)),
   )

@@ -10,7 +10,6 @@ import process from 'node:process'
 
 import { replaceFile } from '../../common/runtime/replace-file.ts'
 import { portOfBroker } from '../../common/broker-ids.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
 import type { AlertSettings } from '../../console/alerts/settings.ts'
 import {
   ADDRESS_FILE,
@@ -20,6 +19,7 @@ import {
   type PlannedWork,
 } from '../../console/settings.ts'
 import { HEALTH_FILE, parseHealth, type ConsoleHealth } from '../../diagnosis/console-problems.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import { silentProgress, type Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { brokersOfNodes } from './broker-settings.ts'
@@ -194,7 +194,7 @@ async function secretsOf(
 async function alertsOf({ consoleFiles: { alerts: file } }: LocalCluster): Promise<AlertSettings> {
   if (!existsSync(file)) return NO_ALERTS
   const { parseAlertsFile } = await import('../cluster-file/cluster-file.ts')
-  return parseAlertsFile(decodeText(await readFile(file)), file)
+  return parseAlertsFile(readYamlText(file), file)
 }
 
 export async function localAlerts(folder: string): Promise<{ file: string; alerts: AlertSettings }> {

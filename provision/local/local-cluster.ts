@@ -15,12 +15,12 @@
  *
  * A folder without a valid marker is never changed, except that an empty one can become a cluster's folder.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { chmod, mkdir, readFile, readdir } from 'node:fs/promises'
 import path from 'node:path'
 
 import { replaceFile, isLeftOf } from '../../common/runtime/replace-file.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { readText, withoutHashComments } from '../../common/runtime/text-file.ts'
 import { portOfBroker } from '../../common/broker-ids.ts'
 import { readClientTls, type Route } from '../on-host/broker-route.ts'
 import type { Oauth } from '../cluster-file/oauth.ts'
@@ -123,7 +123,7 @@ export class LocalCluster {
 
   /** Empty if there is no users.yaml. */
   get usersText(): string {
-    return existsSync(this.usersFile) ? decodeText(readFileSync(this.usersFile)) : ''
+    return existsSync(this.usersFile) ? readText(this.usersFile, withoutHashComments) : ''
   }
 
   get recipientsFile(): string {

@@ -1,14 +1,14 @@
 /** Gives the verb `mirror` the cluster on this machine. */
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { readFile, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { createServer, type AddressInfo } from 'node:net'
 
-import { decodeText } from '../../common/runtime/text-file.ts'
 import { replaceFile } from '../apply/file-edit.ts'
 import type { MirrorSite } from '../apply/mirror-site.ts'
 import { MIRROR, type DesiredMirror } from '../cluster-file/companions/mirror.ts'
 import { withMirror } from '../cluster-file/edit.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import { callMirror } from '../on-host/mirror-call.ts'
 import { inLine } from '../../diagnosis/words.ts'
 import type { Progress } from '../operator/progress.ts'
@@ -49,10 +49,7 @@ export async function mirrorHere(folder: string, progress: Progress): Promise<Mi
         const port = written === undefined &&
           cluster.brokers[0]!.port !== DEFAULT_PORT && { port: await freePort() }
         if (!existsSync(file)) await writeFile(file, '')
-        await replaceFile(
-          file,
-          withMirror(decodeText(await readFile(file)), { ...settings, ...port }, written, file),
-        )
+        await replaceFile(file, withMirror(readYamlText(file), { ...settings, ...port }, written, file))
         await ensureCompanions(cluster, progress)
         return [...(await ensureConsole(cluster, progress)).remarks, `The mirror's settings are in ${file}.`]
       }),

@@ -1,10 +1,12 @@
 /** Stops the brokers of the local cluster and keeps the data, or deletes the cluster with its data. */
 import { existsSync, realpathSync } from 'node:fs'
-import { readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises'
+import { readdir, rm, rmdir } from 'node:fs/promises'
 import path from 'node:path'
 
 import { isLeftOf } from '../../common/runtime/replace-file.ts'
 import { MASTER_KEYS_FOLDER } from '../../broker/encryption/key-file.ts'
+import { replaceFile } from '../apply/file-edit.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { runningBroker, stopBroker } from './broker-process.ts'
@@ -13,7 +15,6 @@ import { withFolderLock } from './folder-lock.ts'
 import { presentCluster, readLocalCluster, USERS_FILE_TITLE } from './local-cluster.ts'
 import type { LocalCluster } from './local-cluster.ts'
 import { COMPANIONS } from '../cluster-file/companions/list.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
 import { withoutMirror } from '../cluster-file/edit.ts'
 import { stopCompanions } from './companions-local.ts'
 
@@ -111,12 +112,12 @@ export async function destroyLocal(
 /** The next cluster in this folder must not copy the source unasked. It may have no logins. */
 async function forgetMirror({ servicesFile }: LocalCluster, progress: Progress): Promise<void> {
   if (!existsSync(servicesFile)) return
-  const text = decodeText(await readFile(servicesFile))
+  const text = readYamlText(servicesFile)
   const rest = withoutMirror(text)
   if (rest === text) return
   if (rest === undefined)
     return progress.line(`  remove mirror from ${servicesFile}, or the next cluster copies that source`)
-  await (rest === '' ? rm(servicesFile) : writeFile(servicesFile, rest))
+  await (rest === '' ? rm(servicesFile) : replaceFile(servicesFile, rest))
   progress.line(`  removed the mirror from ${servicesFile}`)
 }
 

@@ -8,8 +8,8 @@ import { openStore } from '../../broker/metadata/open-store.ts'
 import { asTyped } from '../../common/runtime/as-typed.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { silentLogger } from '../../common/runtime/logger.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
 import { CONSOLE_USER } from '../cluster-file/console.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import { readShareGroups, type ShareGroups } from '../on-host/queues.ts'
 import { carryOutRequest } from '../on-host/users.ts'
 import { replaceFile } from '../apply/file-edit.ts'
@@ -145,7 +145,7 @@ async function usersHere(cluster: LocalCluster, progress: Progress): Promise<Use
     issue: async (user) => (await import('./certificates-local.ts')).issueForUser(cluster, user),
     async edit(change, key = 'users') {
       await ensureFile(cluster)
-      const text = change(await textOf(cluster))
+      const text = change(textOf(cluster))
       parseUsersFile(text, cluster.usersFile)
       await replaceFile(cluster.usersFile, text)
       progress.line(`  changed ${key} in ${cluster.usersFile}`)
@@ -178,7 +178,7 @@ function copiedHere(cluster: LocalCluster, image: MetadataImage | undefined): Pr
 }
 
 export async function readUsersFile(cluster: LocalCluster): Promise<UsersFile> {
-  return parseUsersFile(await textOf(cluster), cluster.usersFile)
+  return parseUsersFile(textOf(cluster), cluster.usersFile)
 }
 
 /** What `apply` takes from users.yaml. A cluster that is not secure gets only the queues, with their topics. */
@@ -194,8 +194,8 @@ export async function wantedHere(cluster: LocalCluster): Promise<UsersFile> {
   }
 }
 
-async function textOf({ usersFile }: LocalCluster): Promise<string> {
-  return existsSync(usersFile) ? decodeText(await readFile(usersFile)) : NEW_FILE
+function textOf({ usersFile }: LocalCluster): string {
+  return existsSync(usersFile) ? readYamlText(usersFile) : NEW_FILE
 }
 
 async function ensureFile({ usersFile }: LocalCluster): Promise<void> {

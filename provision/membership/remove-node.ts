@@ -6,15 +6,14 @@
  * If a run is interrupted, the next one completes it. cluster.yaml changes last, because the command needs the node's entry
  * there.
  */
-import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import { nodeOfBroker } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { targetOf } from '../../broker/metadata/reassignment.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
 import type { Done } from '../apply/apply.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import { audited } from '../hosts/audit.ts'
 import { backUpBefore } from '../cluster/backups.ts'
 import { withoutNode } from '../cluster-file/nodes.ts'
@@ -264,7 +263,7 @@ async function empty(
 async function takeOutOfFile({ clusterFile }: HostsTarget, id: number): Promise<boolean> {
   if (clusterFile === undefined) return false
   const { path: file, environment } = clusterFile
-  const text = decodeText(await readFile(file))
+  const text = readYamlText(file)
   try {
     await replaceFile(file, withoutNode(text, id, path.basename(file), environment))
     return true

@@ -4,15 +4,14 @@
  * get it one node at a time. If a run is interrupted, the next one or `apply` completes it, because each looks for all
  * differences.
  */
-import { readFile } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 
 import { systemClock } from '../../common/runtime/clock.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
 import { carryOut, type Done } from '../apply/apply.ts'
 import { refreshCompanions } from '../apply/companions.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import { backUpBefore } from '../cluster/backups.ts'
 import type { Authority } from '../certificates/authority.ts'
 import { authorityOf } from '../certificates/cluster-authority.ts'
@@ -80,7 +79,7 @@ export async function moveOf(target: HostsTarget, id: number, wanted?: string): 
   const holder = target.inventory.nodes.find((other) => other.address === address)
   if (holder !== undefined) throw new ProvisionError(`${address} is the address of node ${holder.id}`)
   const file = fileOfNodes(target, node)
-  const textBefore = decodeText(await readFile(file.path))
+  const textBefore = readYamlText(file.path)
   const fields = { address, ...(await keysToKeep(node, address, file)) }
   const textAfter = withNodeFields(textBefore, id, fields, path.basename(file.path), file.environment)
   const clusterFile = parseClusterFile(textAfter, file.path, file.environment)

@@ -8,13 +8,11 @@
  *
  * If a run is interrupted, the next one completes it: each part looks at what is there and does what is missing.
  */
-import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import { brokerIdsOf, nodeOfBroker } from '../../common/broker-ids.ts'
 import { directoryOfBroker } from '../../broker/config/node-brokers.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
 import { disuseOf } from '../../broker/storage/file-names.ts'
 import { carryOut, inOrder, lookAtAll, type Done } from '../apply/apply.ts'
 import { replaceFile, type FileEdit } from '../apply/file-edit.ts'
@@ -27,6 +25,7 @@ import { withHosts } from '../apply/with-hosts.ts'
 import { parseClusterFile, type ClusterFile } from '../cluster-file/cluster-file.ts'
 import { withProcesses } from '../cluster-file/edit.ts'
 import { processesProblem } from '../cluster-file/processes.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import { backUpBefore } from '../cluster/backups.ts'
 import { replicaCounts } from '../cluster/brokers-of-node.ts'
 import { quorumProblems, type ClusterView } from '../cluster/cluster-view.ts'
@@ -123,7 +122,7 @@ export async function requestOf(
 }
 
 async function editOf({ path: file, environment }: ClusterFile, processes: number): Promise<FileEdit> {
-  const textBefore = decodeText(await readFile(file))
+  const textBefore = readYamlText(file)
   return {
     path: file,
     textBefore,

@@ -7,8 +7,8 @@ import { connect } from 'node:net'
 import process from 'node:process'
 
 import { isBrokerOf } from '../../common/broker-ids.ts'
-import { parseProperties } from '../../common/properties/properties-file.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { parseProperties, parsePropertyLines } from '../../common/properties/properties-file.ts'
+import { readText } from '../../common/runtime/text-file.ts'
 import { parseAddress } from '../../client/address.ts'
 import { PROPERTIES_VARIABLE } from '../commands/host-layout.ts'
 
@@ -40,7 +40,7 @@ export async function routeTo(
   propertiesFile = process.env[PROPERTIES_VARIABLE],
 ): Promise<Route> {
   if (propertiesFile === undefined) return { bootstrap }
-  const properties = parseProperties(decodeText(await readFile(propertiesFile)))
+  const properties = parseProperties(readText(propertiesFile, parsePropertyLines))
   const setting = (key: string): string => properties.get(key) ?? ''
   const port = /(?:^|,)BROKERS:\/\/[^,]*:(\d+)/.exec(setting('listeners'))?.[1]
   if (port === undefined) return { bootstrap }

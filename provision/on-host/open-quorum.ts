@@ -1,13 +1,13 @@
 /** Opens the quorum with the settings of a broker's server.properties, for programs that run on a host. */
-import { readFileSync } from 'node:fs'
 
 import { type Config, loadConfig } from '../../broker/config/config.ts'
 import { openStore } from '../../broker/metadata/open-store.ts'
 import { quorumCertificates } from '../../broker/metadata/quorum-certificates.ts'
 import type { Entry, MetadataStore } from '../../broker/metadata/store.ts'
+import { parsePropertyLines } from '../../common/properties/properties-file.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { silentLogger } from '../../common/runtime/logger.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { readText } from '../../common/runtime/text-file.ts'
 
 const TIMEOUT_MS = 15_000
 
@@ -19,7 +19,7 @@ export interface OpenQuorum {
 }
 
 export function readConfig(propertiesFile: string): Config {
-  return loadConfig(decodeText(readFileSync(propertiesFile)), { file: propertiesFile })
+  return loadConfig(readText(propertiesFile, parsePropertyLines), { file: propertiesFile })
 }
 
 /** Calls `work` with all keys of the quorum. Rejects with StoreUnavailableError if no majority answers. */

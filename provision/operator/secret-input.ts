@@ -15,7 +15,7 @@ export async function readSecret(what: string, twice = false): Promise<string> {
   const { stdin } = process
   const secret = stdin.isTTY
     ? await ask(`Type ${what}: `)
-    : decodeText(await buffer(stdin)).replace(/\r?\n$/, '')
+    : decodeText(await buffer(stdin), 'the standard input').replace(/\r?\n$/, '')
   if (secret.trim() === '' || secret.length > MOST_CHARS || /\p{Cc}/u.test(secret))
     throw new UsageError(
       `${what} must be one line of at most ${MOST_CHARS} characters, typed or on standard input. Nothing was changed.`,

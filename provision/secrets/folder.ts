@@ -1,11 +1,11 @@
 /** Reads and writes the secrets in a cluster's folder, .brokerkit/CLUSTER. Commands use these files, never the secrets file. */
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import { refuseTwinOnDisk } from '../../common/runtime/letter-case.ts'
 import { replaceFile } from '../../common/runtime/replace-file.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { readText } from '../../common/runtime/text-file.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { FOLDERS, kindOf } from './kinds.ts'
 import { parseLabel, type Label } from './label.ts'
@@ -21,16 +21,15 @@ export interface FolderCopy {
 
 /** Throws ProvisionError if a file cannot be read. */
 export async function readFolder(folder: string): Promise<FolderCopy> {
-  const textOf = async (name: string): Promise<string> =>
-    decodeText(await readFile(path.join(folder, name))).replaceAll('\r\n', '\n')
+  const textOf = (name: string): string => readText(path.join(folder, name)).replaceAll('\r\n', '\n')
   const has = (name: string): boolean => existsSync(path.join(folder, name))
   try {
-    const synced = has(SYNCED) ? parseLabel(await textOf(SYNCED)) : undefined
+    const synced = has(SYNCED) ? parseLabel(textOf(SYNCED)) : undefined
     const secrets = new Map<string, Secret>()
     for (const part of FOLDERS.filter(has)) {
       const names = (await readdir(path.join(folder, part))).map((file) => `${part}/${file}`)
       for (const name of names.filter(kindOf)) {
-        const text = await textOf(name)
+        const text = textOf(name)
         // A run that is killed while it writes a recovery key leaves an empty file.
         if (text.trim() !== '') secrets.set(name, secretOf(text, synced?.secrets[name]))
       }

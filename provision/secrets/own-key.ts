@@ -5,7 +5,7 @@ import { homedir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { decodeText, withoutHashComments } from '../../common/runtime/text-file.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { newPrivateKey, publicKeyOf } from '../../common/security/age.ts'
 
@@ -48,7 +48,7 @@ export async function ownKeys(): Promise<OwnKey[]> {
   const bytes = await readFile(file).catch((error: Error) => {
     throw new ProvisionError(`${file} cannot be read: ${error.message}`)
   })
-  return keysIn(decodeText(bytes), file)
+  return keysIn(decodeText(bytes, file, withoutHashComments), file)
 }
 
 /** Writes a new key as `age-keygen` does, and returns its public key. Throws ProvisionError if the file exists. */
@@ -57,7 +57,7 @@ export async function makeOwnKey(file: string): Promise<string> {
   const publicKey = (await publicKeyOf(privateKey))!
   if (existsSync(file)) {
     const [present] = await readFile(file)
-      .then((bytes) => keysIn(decodeText(bytes), file))
+      .then((bytes) => keysIn(decodeText(bytes, file, withoutHashComments), file))
       .catch(() => [])
     throw new ProvisionError(
       `${file} exists, and was not changed. ${present === undefined ? '' : `Its public key is ${present.publicKey}. `}` +

@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import { replaceFile } from '../../common/runtime/replace-file.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { decodeText, pemBlocks } from '../../common/runtime/text-file.ts'
 import { placeOf, Repository } from '../cluster-file/git.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { labelOf, seal, unseal } from '../../common/security/age.ts'
@@ -42,7 +42,7 @@ export async function readSealed(folder: string): Promise<Sealed[]> {
   const bytes = await readFile(file).catch((error: Error) => {
     throw new ProvisionError(`${file} cannot be read: ${error.message}`)
   })
-  const whole = decodeText(bytes).replaceAll('\r\n', '\n')
+  const whole = decodeText(bytes, file, pemBlocks).replaceAll('\r\n', '\n')
   const sides = new Set(['$1', '$2'].map((side) => whole.replaceAll(CONFLICT, side)))
   return Promise.all(
     [...sides].map(async (text) => {

@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises'
 import ssh2 from 'ssh2'
 import type { AnyAuthMethod, ParsedKey } from 'ssh2'
 
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { decodeText, lossyText, pemBlocks } from '../../common/runtime/text-file.ts'
 import { fromPkcs8, isPkcs8 } from './private-key.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 
@@ -73,7 +73,7 @@ async function readIdentity(file: string): Promise<Identity> {
   const bytes = await readFile(file).catch((error: NodeJS.ErrnoException) => {
     throw new Error(`read: ${error.message}`, { cause: error })
   })
-  const text = decodeText(bytes)
+  const text = decodeText(bytes, file, pemBlocks)
   const key = parse(text)
   if (!(key instanceof Error)) {
     return { ...(key.isPrivateKey() && { key }), publicHalf: key.getPublicSSH(), isLocked: false }
@@ -126,7 +126,7 @@ function agentFor(socket: string, identities: readonly Identity[]): ssh2.BaseAge
 async function publicHalf(file: string, text: string): Promise<Buffer | undefined> {
   const body = /-----BEGIN OPENSSH PRIVATE KEY-----([^-]+)-----END/.exec(text)?.[1]
   if (body !== undefined) return publicKeyIn(Buffer.from(body, 'base64'))
-  const beside = ssh2.utils.parseKey(decodeText(await readFile(`${file}.pub`).catch(() => Buffer.alloc(0))))
+  const beside = ssh2.utils.parseKey(lossyText(await readFile(`${file}.pub`).catch(() => Buffer.alloc(0))))
   return beside instanceof Error ? undefined : beside.getPublicSSH()
 }
 

@@ -1,7 +1,7 @@
 /** For a host whose key has changed: names the line with the old key, and the command that replaces it. */
 import { readFileSync } from 'node:fs'
 
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { lossyText } from '../../common/runtime/text-file.ts'
 import { quote } from '../commands/shell.ts'
 import type { HostKey, KnownKeys } from './known-hosts.ts'
 
@@ -28,7 +28,7 @@ export function replacementOf(
 
 function linesOf(file: string): string[] {
   try {
-    return decodeText(readFileSync(file)).split('\n')
+    return lossyText(readFileSync(file)).split('\n')
   } catch {
     return []
   }

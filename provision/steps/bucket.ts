@@ -3,10 +3,9 @@
  * any broker gets it. A bucket that the hosts have already may be away.
  */
 import { existsSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
 
 import { certificatesIn } from '../../common/runtime/pem.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { EncodingError, pemBlocks, readText, withoutHashComments } from '../../common/runtime/text-file.ts'
 import { loginInFile } from '../../common/security/aws.ts'
 import { askThrough, clusterIdOn, commonest } from '../cluster/bucket-calls.ts'
 import { refuseUnusable } from '../cluster/bucket-guards.ts'
@@ -45,19 +44,20 @@ export async function wantedBucket(
 ): Promise<WantedBucket | undefined> {
   if (bucket === undefined) return undefined
   const files: Record<string, string> = {}
-  for (const [key, partOf] of [
-    ['loginFile', loginIn],
-    ['authority', authoritiesIn],
+  for (const [key, partOf, valuesOf] of [
+    ['loginFile', loginIn, withoutHashComments],
+    ['authority', authoritiesIn, pemBlocks],
   ] as const) {
     const file = bucket[key]
     if (file === undefined) continue
     try {
       const text = existsSync(file)
-        ? partOf(decodeText(await readFile(file)))
+        ? partOf(readText(file, valuesOf))
         : await textOn(nodes, BUCKET_FILES[key])
       if (text === undefined) throw new Error('it does not exist, and no host has it yet')
       files[BUCKET_SETTINGS[key]] = text
     } catch (error) {
+      if (error instanceof EncodingError) throw error
       throw new ProvisionError(
         `bucket.${key}: ${file} cannot be used: ${(error as Error).message}. Nothing was changed.`,
       )

@@ -6,7 +6,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 
 import { certificatesIn, firstCertificate } from '../../common/runtime/pem.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { decodeText, pemBlocks } from '../../common/runtime/text-file.ts'
 import { howToGet, type Authority } from '../certificates/authority.ts'
 import {
   advertisedNames,
@@ -39,9 +39,12 @@ export async function readOwnCertificate(
   place = 'tls',
 ): Promise<string> {
   const read = (file: string): Promise<string> =>
-    readFile(file).then(decodeText, (error: Error) => {
-      throw new ProvisionError(`cluster.yaml: ${place}: ${file} cannot be read: ${error.message}`)
-    })
+    readFile(file).then(
+      (bytes) => decodeText(bytes, file, pemBlocks),
+      (error: Error) => {
+        throw new ProvisionError(`cluster.yaml: ${place}: ${file} cannot be read: ${error.message}`)
+      },
+    )
   const [chain, keyText] = [await read(tls.certificate), await read(tls.key)]
   const certificate = firstCertificate(chain)
   if (certificate === undefined)
@@ -70,7 +73,12 @@ export async function readOwnCertificate(
 /** The authorities of the operator's own certificate, as PEM. Undefined if clients trust them already. Throws ProvisionError. */
 export async function ownTrust({ authority }: NonNullable<ClusterFile['tls']>): Promise<string | undefined> {
   if (authority === undefined) return undefined
-  const trust = certificatesIn(await readFile(authority).then(decodeText, () => '')).join('')
+  const trust = certificatesIn(
+    await readFile(authority).then(
+      (bytes) => decodeText(bytes, authority, pemBlocks),
+      () => '',
+    ),
+  ).join('')
   if (trust !== '') return trust
   throw new ProvisionError(`tls.authority: ${authority} cannot be read, or has no certificate in PEM format`)
 }

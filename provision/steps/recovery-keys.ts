@@ -31,7 +31,7 @@ export class RecoveryKeys {
       if (error.code === 'ENOENT') return Buffer.alloc(0)
       throw new ProvisionError(`${file} cannot be read: ${error.message}`)
     })
-    return decodeText(bytes).trim() || undefined
+    return decodeText(bytes, file).trim() || undefined
   }
 
   /**

@@ -292,7 +292,9 @@ async function checkUser(name: string, user: UserSettings = {}): Promise<void> {
 async function passwordOf({ passwordStdin }: PasswordOptions): Promise<string | undefined> {
   if (passwordStdin !== true) return undefined
   // A terminal would show the password while it is typed.
-  const password = process.stdin.isTTY ? '' : decodeText(await buffer(process.stdin)).replace(/\r?\n$/, '')
+  const password = process.stdin.isTTY
+    ? ''
+    : decodeText(await buffer(process.stdin), 'the standard input').replace(/\r?\n$/, '')
   if (/^\P{Cc}{1,1024}$/u.test(password)) return password
   throw new UsageError(
     '--password-stdin needs one line with the password, from a pipe or a file. Nothing was changed.',

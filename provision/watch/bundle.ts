@@ -5,10 +5,9 @@
  *   README.txt, status.json, findings.txt, metadata.json, cluster.yaml, node-<id>/…
  */
 import { existsSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
 
 import { parseProperties } from '../../common/properties/properties-file.ts'
-import { decodeText } from '../../common/runtime/text-file.ts'
+import { readYamlText } from '../cluster-file/yaml-source.ts'
 import { writeArchive } from '../release/archive.ts'
 import { connectWherePossible, disconnect, type HostsTarget } from '../hosts/fleet.ts'
 import type { Host } from '../ssh/host.ts'
@@ -99,7 +98,7 @@ async function collectCluster(target: HostsTarget, facts: ClusterFacts): Promise
           {
             path: 'cluster.yaml',
             about: 'the description of the cluster, secrets masked',
-            text: decodeText(await readFile(clusterFile.path)),
+            text: readYamlText(clusterFile.path),
           },
         ]),
   ]

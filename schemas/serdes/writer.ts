@@ -1,4 +1,5 @@
 /** Chooses the schema with which a key or value is written, and gets its id. Serdes, tools and the page share these rules. */
+import { decodeText, withoutSlashComments } from '../../common/runtime/text-file.ts'
 import { type Codec, type Schema, SchemaError, type SchemaType, withVersions } from '../formats/format.ts'
 import { hasCode, NO_SUCH_SCHEMA, NO_SUCH_SUBJECT, RegistryError } from './errors.ts'
 import type { Reference, SchemaRegistry, SchemaText } from './registry-client.ts'
@@ -113,7 +114,7 @@ export function ownSchemaOf(
 }
 
 function textOf(schema: string | object): string {
-  if (ArrayBuffer.isView(schema)) return new TextDecoder().decode(schema as Uint8Array)
+  if (ArrayBuffer.isView(schema)) return decodeText(schema as Uint8Array, 'the schema', withoutSlashComments)
   return typeof schema === 'string' ? schema.replace(/^\uFEFF/, '') : JSON.stringify(schema)
 }
 

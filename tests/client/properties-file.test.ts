@@ -17,13 +17,20 @@ function fileWith(text: string, encoding: BufferEncoding = 'utf8'): string {
 test.each([
   ['utf8', '\n', '\uFEFF'],
   ['utf16le', '\r\n', '\uFEFF'],
-  ['latin1', '\r', ''],
+  ['utf8', '\r', ''],
 ] as const)('reads %s with the line end %j', async (encoding, end, mark) => {
   const file = fileWith(`${mark}bootstrap.servers=a:1,\\${end} b:2${end}client.id=büro${end}`, encoding)
   expect(await clusterOptionsOf(readClientProperties(file))).toEqual({
     bootstrap: ['a:1', 'b:2'],
     clientId: 'büro',
   })
+})
+
+test('Latin-1 does no harm in a comment, and is refused in a value', () => {
+  expect(() => readClientProperties(fileWith('# Büro\nclient.id=a', 'latin1'))).not.toThrow()
+  expect(() => readClientProperties(fileWith('# Büro\nclient.id=büro', 'latin1'))).toThrow(
+    /Line 2 of .* is not UTF-8/,
+  )
 })
 
 test('references are replaced at once, and only once', async () => {

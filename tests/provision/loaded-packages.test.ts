@@ -21,10 +21,13 @@ registerHooks({
   },
 })`
 
+/** Every command but the help reads a file. */
+const DECODER = '@exodus/bytes/encoding-lite.js'
+
 test.each([
-  ['--help', ['commander']],
-  ['status', ['@node-rs/crc32', 'commander', 'yaml']],
-  ['init --nodes 127.0.0.1', ['ajv', 'commander', 'yaml']],
+  ['--help', [DECODER, 'commander']],
+  ['status', [DECODER, '@node-rs/crc32', 'commander', 'yaml']],
+  ['init --nodes 127.0.0.1', [DECODER, 'ajv', 'commander', 'yaml']],
 ])('%s loads only %j', async (line, packages) => {
   const cwd = newPath('project')
   mkdirSync(cwd, { recursive: true })

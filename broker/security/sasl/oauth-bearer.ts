@@ -280,7 +280,7 @@ export class ProviderKeys {
     const { copy, logger, signal } = this.#options
     if (copy === undefined || signal.aborted || this.#copied?.equals(bytes)) return
     this.#copied = bytes
-    await replaceFile(copy.files, copy.path, decodeText(bytes)).catch((error: unknown) =>
+    await replaceFile(copy.files, copy.path, decodeText(bytes, copy.path)).catch((error: unknown) =>
       logger.warn({ path: copy.path, error }, "cannot keep a copy of the identity provider's keys"),
     )
   }
@@ -302,8 +302,9 @@ export async function fetchKeys(source: KeySource): Promise<{ keys: JWTVerifyGet
 }
 
 function parseKeys(bytes: Buffer): JWTVerifyGetKey {
+  const text = decodeText(bytes, 'the content')
   try {
-    return createLocalJWKSet(JSON.parse(decodeText(bytes)) as JSONWebKeySet)
+    return createLocalJWKSet(JSON.parse(text) as JSONWebKeySet)
   } catch {
     throw new Error('the content is not a JSON Web Key Set')
   }
@@ -311,7 +312,7 @@ function parseKeys(bytes: Buffer): JWTVerifyGetKey {
 
 async function discover(options: KeySource): Promise<URL> {
   const address = new URL(`${options.url.href.replace(/\/$/, '')}/.well-known/openid-configuration`)
-  const text = decodeText(await download(address, options))
+  const text = decodeText(await download(address, options), 'the OpenID configuration')
   try {
     const { jwks_uri: found } = JSON.parse(text) as { jwks_uri: string }
     if (isSafeUrl(found)) return new URL(found)

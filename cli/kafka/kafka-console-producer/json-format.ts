@@ -1,4 +1,6 @@
 /** Turns a line of `kafka-console-consumer --output json`, or of the web UI's export as JSON lines, into its record. */
+import { isUtf8 } from 'node:buffer'
+
 import type { Header, ProducerRecord } from '../../../client/producer/record.ts'
 import { ToolError } from '../../failures.ts'
 import type { Encoders } from './line-format.ts'
@@ -30,6 +32,7 @@ export class JsonFormat {
     const text = new TextDecoder().decode(line)
     if (text.trim() === '') return undefined
     try {
+      if (!isUtf8(line)) throw new Error('it is not UTF-8. Save the input as UTF-8')
       const fields = fieldsOf(JSON.parse(text, keepDigits), 'the line')
       const { error, transaction, headers = [], partition, timestamp } = fields
       const isUncommitted = transaction === 'aborted' || transaction === 'undecided'

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 
 import { ClientProperties } from '../../../client/properties.ts'
+import { withoutSlashComments } from '../../../common/runtime/text-file.ts'
 import type { SchemaType } from '../../../schemas/formats/format.ts'
 import { isReference, type Reference } from '../../../schemas/serdes/registry-client.ts'
 import { Warnings } from '../../../schemas/serdes/warnings.ts'
@@ -84,7 +85,7 @@ async function choiceOf(part: Part, given: Given, properties: ClientProperties):
       : undefined
     : properties.text(`${part}.schema.file`)
   const inline = own ? undefined : properties.text(`${part}.schema`)
-  const schema = inline ?? (file === undefined ? undefined : await readText(file))
+  const schema = inline ?? (file === undefined ? undefined : await readText(file, withoutSlashComments))
   const autoRegister = properties.boolean('auto.register.schemas') ?? properties.boolean('auto.register')
   const hasText = schema !== undefined && id === undefined
   // As in Confluent's tools, registering comes before use.latest.version.

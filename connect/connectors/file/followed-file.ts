@@ -6,7 +6,7 @@ import { crc32 } from 'node:zlib'
 import type { Flat } from '../../plugin/data.ts'
 import type { TaskContext } from '../../plugin/plugins.ts'
 import type { Settings } from '../../plugin/settings.ts'
-import { encodingOf, type Line, LineSplitter, unitsOf } from './line-splitter.ts'
+import { encodingOf, type Line, LineSplitter, unitsOf, widthOf } from './line-splitter.ts'
 
 const CHUNK_BYTES = 64 * 1024
 const POLL_MS = 100
@@ -16,19 +16,25 @@ const HEAD_BYTES = 1024
 export class FollowedFile {
   readonly #file: string
   readonly #maxLineBytes: number
+  readonly #encoding: string | undefined
   readonly #context: Pick<TaskContext<Settings>, 'signal' | 'log' | 'reportLoss'>
   readonly #chunk = Buffer.allocUnsafe(CHUNK_BYTES)
   #splitter: LineSplitter | undefined
   #head: Buffer = Buffer.alloc(0)
   #checksum = 0
+  #handle!: FileHandle
+  /** What earlier tasks have read. Its lines are counted only for a message. */
+  #skipped: { readonly bytes: number; lines?: number } = { bytes: 0 }
 
   constructor(
     file: string,
     maxLineBytes: number,
+    encoding: string | undefined,
     context: Pick<TaskContext<Settings>, 'signal' | 'log' | 'reportLoss'>,
   ) {
     this.#file = file
     this.#maxLineBytes = maxLineBytes
+    this.#encoding = encoding
     this.#context = context
   }
 
@@ -39,42 +45,58 @@ export class FollowedFile {
       : { position, head: this.#checksum }
   }
 
+  /** The number in the file of a line that `lines` has just given. */
+  async numberOf({ number }: Line): Promise<number> {
+    if (this.#skipped.lines === undefined) {
+      let count = 0
+      for await (const lines of this.#readTo(this.#newSplitter(), this.#skipped.bytes)) count += lines.length
+      this.#skipped.lines = count
+    }
+    return this.#skipped.lines + number
+  }
+
   async *lines(stored: Flat | undefined): AsyncGenerator<Line[]> {
-    let handle = await this.#open()
+    this.#handle = await this.#open()
     try {
-      if (stored !== undefined) await this.#resume(handle, stored)
+      if (stored !== undefined) await this.#resume(stored)
       for (;;) {
         // The old file is read to its end after the new one was seen.
-        const [named, opened] = await Promise.all([stat(this.#file).catch(() => undefined), handle.stat()])
-        const head = await read(handle, Buffer.alloc(HEAD_BYTES), 0)
+        const [named, opened] = await Promise.all([
+          stat(this.#file).catch(() => undefined),
+          this.#handle.stat(),
+        ])
+        const head = await read(this.#handle, Buffer.alloc(HEAD_BYTES), 0)
         if (this.#splitter && !this.#goesOn(head, opened.size, this.#splitter.position)) {
           yield this.#splitter.finish()
           this.#startAgain()
         }
         this.#setHead(head)
         // The first two bytes tell the encoding.
-        if (head.length > 1 || head[0] === 0x0a) yield* this.#readTo(handle, opened.size)
+        if (head.length > 1 || head[0] === 0x0a)
+          yield* this.#readTo((this.#splitter ??= this.#newSplitter()), opened.size)
         if (named !== undefined && named.ino !== opened.ino && named.size > 0) {
-          await handle.close()
-          handle = await this.#open()
+          await this.#handle.close()
+          this.#handle = await this.#open()
         } else await sleep(POLL_MS, undefined, { signal: this.#context.signal })
       }
     } finally {
-      await handle.close()
+      await this.#handle.close()
     }
   }
 
-  async *#readTo(handle: FileHandle, size: number): AsyncGenerator<Line[]> {
-    const splitter = (this.#splitter ??= new LineSplitter(this.#maxLineBytes, encodingOf(this.#head)))
+  #newSplitter(): LineSplitter {
+    return new LineSplitter(this.#maxLineBytes, encodingOf(this.#head, this.#file, this.#encoding))
+  }
+
+  async *#readTo(splitter: LineSplitter, size: number): AsyncGenerator<Line[]> {
     while (splitter.position < size) {
-      const bytes = await read(handle, this.#chunk.subarray(0, size - splitter.position), splitter.position)
+      const bytes = await read(
+        this.#handle,
+        this.#chunk.subarray(0, size - splitter.position),
+        splitter.position,
+      )
       if (bytes.length === 0) return
-      const before = splitter.firstLatin1
       yield splitter.add(bytes)
-      if (splitter.firstLatin1 !== before)
-        this.#context.log.warn(
-          `The line of ${this.#file} that ends at byte ${splitter.firstLatin1} is not UTF-8. Such lines are read as Latin-1.`,
-        )
     }
   }
 
@@ -82,21 +104,22 @@ export class FollowedFile {
     return size >= position && head.subarray(0, position).equals(this.#head.subarray(0, position))
   }
 
-  async #resume(handle: FileHandle, { position, head, start }: Flat): Promise<void> {
+  async #resume({ position, head, start }: Flat): Promise<void> {
     if (typeof position !== 'number' || !Number.isSafeInteger(position) || position < 0)
       throw new Error(
         `The stored position in ${this.#file} is ${position}. Stop the connector, and set an offset such as {"position": 0}.`,
       )
     if (position === 0) return
-    this.#setHead(await read(handle, Buffer.alloc(HEAD_BYTES), 0))
-    const encoding = encodingOf(this.#head)
-    const width = encoding === 'utf-8' ? 1 : 2
-    const last = await read(handle, Buffer.alloc(width), Math.max(0, position - width))
+    this.#setHead(await read(this.#handle, Buffer.alloc(HEAD_BYTES), 0))
+    const encoding = encodingOf(this.#head, this.#file, this.#encoding)
+    const width = widthOf(encoding)
+    const last = await read(this.#handle, Buffer.alloc(width), Math.max(0, position - width))
     const lineEnd = last.length === width ? unitsOf(last, encoding) : ''
     const checksum = this.#checksumUpTo(position)
-    if (/[\r\n]/.test(lineEnd) && (head ?? start ?? checksum) === checksum)
+    if (/[\r\n]/.test(lineEnd) && (head ?? start ?? checksum) === checksum) {
       this.#splitter = new LineSplitter(this.#maxLineBytes, encoding, position, lineEnd === '\r')
-    else
+      this.#skipped = { bytes: position }
+    } else
       this.#context.reportLoss(
         'replaced',
         `${this.#file} was cut or replaced while no task ran. The task reads it from its beginning. Any lines of the old file after byte ${position} are not in Kafka. To send them, type: tail -c +${position + 1} OLD_FILE >> ${this.#file}`,
@@ -114,6 +137,7 @@ export class FollowedFile {
 
   #startAgain(): void {
     this.#splitter = undefined
+    this.#skipped = { bytes: 0 }
     this.#context.log.warn(`${this.#file} was cut or replaced. The task reads it from its beginning.`)
   }
 

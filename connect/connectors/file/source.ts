@@ -7,9 +7,13 @@ import { defineSource, type SourceItem } from '../../plugin/plugins.ts'
 import { setting } from '../../plugin/settings.ts'
 import { KEEP_ORDER } from '../keep-order.ts'
 import { FollowedFile } from './followed-file.ts'
-import { encodingOf, type Line, LineSplitter } from './line-splitter.ts'
+import { encodingNamed, encodingOf, type Line, LineSplitter } from './line-splitter.ts'
 
 const valueSchema: Schema = { type: 'string' }
+/** The stored position counts bytes, so a fix must leave the lines before it as they are. */
+const ENCODING_FIX =
+  'If the file is in Latin-1, set encoding=latin1, or else name its encoding there. If only this line is wrong, correct it. ' +
+  'Do not convert the lines before it, because the task goes on at their last byte.'
 
 export const fileSource = defineSource({
   name: 'org.apache.kafka.connect.file.FileStreamSourceConnector',
@@ -17,6 +21,10 @@ export const fileSource = defineSource({
   settings: {
     file: setting.path({ optional: true, doc: "The file to read. Default: the worker's standard input." }),
     topic: setting.topic({ doc: 'The topic for the lines.' }),
+    encoding: setting.custom(encodingNamed, {
+      optional: true,
+      doc: 'The encoding of a file without a byte order mark, such as `latin1` or `UTF-16LE`. Default: UTF-8.',
+    }),
     'max.line.bytes': setting.integer({
       default: 1_000_000,
       min: 1,
@@ -30,15 +38,20 @@ export const fileSource = defineSource({
   isExact: ({ file }) => file !== undefined,
 
   async *read(context) {
-    const { file, topic, 'max.line.bytes': maxBytes } = context.settings
+    const { file, topic, encoding, 'max.line.bytes': maxBytes } = context.settings
+    const name = file ?? 'the input'
     const kind = file === undefined ? undefined : statSync(file, { throwIfNoEntry: false })
     if (kind?.isDirectory()) throw new Error(`file is ${file}, which is a folder. Name one file.`)
     const followed =
-      file !== undefined && (kind?.isFile() ?? true) ? new FollowedFile(file, maxBytes, context) : undefined
+      file !== undefined && (kind?.isFile() ?? true)
+        ? new FollowedFile(file, maxBytes, encoding, context)
+        : undefined
     const partition = { filename: file ?? null }
     const batches =
       followed?.lines(context.offsets.get(partition)) ??
-      linesOf(file === undefined ? process.stdin : createReadStream(file), maxBytes)
+      linesOf(file === undefined ? process.stdin : createReadStream(file), maxBytes, (head) =>
+        encodingOf(head, name, encoding),
+      )
     for await (const lines of batches) {
       const timestamp = Date.now()
       const items: SourceItem[] = []
@@ -48,9 +61,12 @@ export const fileSource = defineSource({
           items.push({ partition, offset, topic, value: line.text, valueSchema, timestamp })
         else {
           yield items.splice(0)
+          const place = `Line ${(await followed?.numberOf(line)) ?? line.number} of ${name}, which ends at byte ${line.end},`
           context.reject(
             new Error(
-              `The line of ${file ?? 'the input'} that ends at byte ${line.end} is longer than max.line.bytes=${maxBytes}, so it is not in ${topic}.`,
+              line.isTooLong
+                ? `${place} is longer than max.line.bytes=${maxBytes}, so it is not in ${topic}.`
+                : `${place} cannot be decoded, so it is not in ${topic}. ${ENCODING_FIX}`,
             ),
           )
           if (offset) items.push({ partition, offset })
@@ -62,9 +78,13 @@ export const fileSource = defineSource({
 })
 
 /** A pipe cannot be read again, so its lines have no offsets. */
-async function* linesOf(pipe: Readable, maxBytes: number): AsyncGenerator<Line[]> {
+async function* linesOf(
+  pipe: Readable,
+  maxBytes: number,
+  encodingFor: (head: Buffer) => string,
+): AsyncGenerator<Line[]> {
   let splitter
   for await (const chunk of pipe as AsyncIterable<Buffer>)
-    yield (splitter ??= new LineSplitter(maxBytes, encodingOf(chunk))).add(chunk)
+    yield (splitter ??= new LineSplitter(maxBytes, encodingFor(chunk))).add(chunk)
   yield splitter?.finish() ?? []
 }

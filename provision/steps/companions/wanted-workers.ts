@@ -1,7 +1,8 @@
 /** Checks the connectors of cluster.yaml with the worker's own code, and computes what the workers need for them. It asks no host. */
-import { readFile, readdir } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 
+import { readText, withoutSlashComments } from '../../../common/runtime/text-file.ts'
 import type { Validation } from '../../../connect/config/validation.ts'
 import type { Problem, Properties } from '../../../connect/plugin/settings.ts'
 import type { ClusterFile } from '../../cluster-file/cluster-file.ts'
@@ -167,9 +168,13 @@ async function pluginsIn(folder: string): Promise<Record<string, string>> {
     .map(({ name }) => name)
     .filter((name) => /\.([cm]?[jt]s|json)$/.test(name))
     .toSorted()
-  const read = async (name: string) =>
-    [name, await readFile(path.join(folder, name), 'utf8').catch(refusePlugins)] as const
-  return Object.fromEntries(await Promise.all(names.map(read)))
+  try {
+    return Object.fromEntries(
+      names.map((name) => [name, readText(path.join(folder, name), withoutSlashComments)]),
+    )
+  } catch (error) {
+    return refusePlugins(error as Error)
+  }
 }
 
 function refusePlugins(cause: Error): never {

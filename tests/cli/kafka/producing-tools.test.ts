@@ -126,12 +126,15 @@ describe('kafka-console-producer', () => {
 
   test.each([
     ['plain text', 'it is not JSON'],
+    ['{"value":"grün"}', 'it is not UTF-8'],
     ['{"id":1}', 'it has no field "value"'],
     ['{"value":{"id":1}}', '"value" must be a string'],
     ['{"valueSchemaId":1,"value":{"id":1}}', 'Add --schema'],
     ['{"value":"","timestamp":"yesterday"}', '"timestamp" is missing or not valid'],
   ])('--input json refuses %s', async (line, reason) => {
-    const { code, stderr } = await produce('--topic refused --input json', { stdin: Buffer.from(line) })
+    const { code, stderr } = await produce('--topic refused --input json', {
+      stdin: Buffer.from(line, 'latin1'),
+    })
     expect([code, stderr]).toEqual([1, expect.stringContaining(reason)])
   })
 

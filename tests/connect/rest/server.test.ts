@@ -36,6 +36,20 @@ test('web pages of other sites cannot call it', async () => {
   expect(await statusOf(url, { headers: { origin: 'http://ui.example', host: 'localhost:1' } })).toBe(200)
 })
 
+test('a request in Latin-1 is refused with its line', async () => {
+  const { url } = (await scene.worker('standalone')).rest
+  const body = Buffer.from('{\n"name": "grün"}', 'latin1')
+  const response = await fetch(`${url}connectors`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body,
+  })
+  expect(await response.json()).toEqual({
+    error_code: 400,
+    message: 'Line 2 of the request is not UTF-8. Save it as UTF-8.',
+  })
+})
+
 test('with a file of users, only /health needs no login, and a new password counts at once', async () => {
   const file = `${scene.folder}/users`
   writeFileSync(file, 'admin=pä:ss\r\nnobody=\r\n')

@@ -1,4 +1,3 @@
-/** Chooses the schema with which a key or value is written, and gets its id. Serdes, tools and the page share these rules. */
 import { type Codec, type Schema, type SchemaType } from '../formats/format.js';
 import type { Reference, SchemaRegistry, SchemaText } from './registry-client.js';
 export type Part = 'key' | 'value';

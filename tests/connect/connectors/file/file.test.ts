@@ -36,7 +36,7 @@ test('lines come out the same in any encoding, with any line end, however the by
     (text) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
     (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
   )
-  const texts = fc.array(fc.string({ unit: fc.constantFrom('a', 'ü', '😀', '\u0a0d') }))
+  const texts = fc.array(fc.string({ unit: fc.constantFrom('a', 'ü', '😀', '\uFFFD', '\u0a0d') }))
   fc.assert(
     fc.property(
       texts,
@@ -45,7 +45,7 @@ test('lines come out the same in any encoding, with any line end, however the by
       fc.integer({ min: 1, max: 9 }),
       (lines, end, encode, step) => {
         const bytes = encode(lines.map((line) => line + end).join(''))
-        const splitter = new LineSplitter(1000, encodingOf(bytes))
+        const splitter = new LineSplitter(1000, encodingOf(bytes, 'f', undefined))
         const found = []
         for (let at = 0; at < bytes.length; at += step)
           found.push(...splitter.add(bytes.subarray(at, at + step)))
@@ -61,7 +61,7 @@ test('a source waits for its file and for the end of a line, and goes on between
   const waiting = first.next(1)
   writeFileSync(file, 'grün\nb')
   expect(await waiting).toEqual(['grün'])
-  appendFileSync(file, 'ä\r', 'latin1')
+  appendFileSync(file, 'ä\r')
   expect(await first.next(1)).toEqual(['bä'])
   appendFileSync(file, '\nc\n')
   expect(await follow(file, first.positions).next(1)).toEqual(['c'])
@@ -105,8 +105,47 @@ test('a line of 100 MB is reported with its place, and the lines around it arriv
   const { next, context } = follow(file, [], { 'errors.tolerance': 'all' })
   expect(await next(2)).toEqual(['before', 'after'])
   expect(context.rejected).toEqual([
-    expect.stringContaining('ends at byte 100000001 is longer than max.line.bytes'),
+    expect.stringContaining('ends at byte 100000001, is longer than max.line.bytes'),
   ])
+})
+
+test.each([1, 500])(
+  'a line in Latin-1 after %d others fails the task, and the advice loses and repeats nothing',
+  async (count) => {
+    const file = newPath('latin1')
+    writeFileSync(file, `${'ok\r\n'.repeat(count)}grün\r\nlast\r\n`, 'latin1')
+    const first = follow(file)
+    expect(await first.next(count)).toHaveLength(count)
+    const failure = `Line ${count + 1} of ${file}, which ends at byte ${4 * count + 6}, cannot be decoded`
+    await expect(first.next(1)).rejects.toThrow(failure)
+    const message = await follow(file, first.positions).next(1).then(JSON.stringify, String)
+    expect(message).toContain(failure)
+    const [, encoding] = /set encoding=(\w+)/.exec(message)!
+    expect(await follow(file, first.positions, { encoding }).next(2)).toEqual(['grün', 'last'])
+    writeFileSync(file, readFileSync(file, 'latin1'))
+    expect(await follow(file, first.positions).next(2)).toEqual(['grün', 'last'])
+  },
+)
+
+test.each([Buffer.from('a\n\xFC\nb\n', 'latin1'), Buffer.from('\uFEFFa\n\uD83D\nb\n', 'utf16le')])(
+  'errors.tolerance=all skips and reports a line that cannot be decoded',
+  async (bytes) => {
+    const file = newPath('skipped')
+    writeFileSync(file, bytes)
+    const { next, context } = follow(file, [], { 'errors.tolerance': 'all' })
+    expect(await next(2)).toEqual(['a', 'b'])
+    expect(context.rejected).toEqual([expect.stringContaining(`Line 2 of ${file}`)])
+  },
+)
+
+test('UTF-16 without a byte order mark needs the setting, and a mark goes before it', async () => {
+  const file = newPath('unmarked')
+  writeFileSync(file, 'grün\n', 'utf16le')
+  await expect(follow(file).next(1)).rejects.toThrow('Set encoding=UTF-16LE')
+  expect(await follow(file, [], { encoding: 'UTF-16LE' }).next(1)).toEqual(['grün'])
+  writeFileSync(file, '\uFEFFgrün\n')
+  expect(await follow(file, [], { encoding: 'latin1' }).next(1)).toEqual(['grün'])
+  expect(() => follow(file, [], { encoding: 'Shift_JIS' })).toThrow('It must be UTF-8')
 })
 
 test('a sink writes a line for each value, and fails on a full disk', async () => {
