@@ -2064,7 +2064,7 @@ function decodeText(bytes, source, valuesOf = String) {
   }
   const line = text.includes("\uFFFD") ? lineOfLoss(bytes, valuesOf) : void 0;
   if (line === void 0) return text;
-  const isMixed = getBOMEncoding(bytes) !== null || /[^\p{ASCII}\uFFFD]/u.test(text);
+  const isMixed = getBOMEncoding(bytes) !== null || /[^\p{ASCII}\uFFFD]/u.test(marked(bytes));
   const fix = isMixed ? "Type that line again, and save it as UTF-8." : fixOf(source, "WINDOWS-1252", "Latin-1");
   throw new EncodingError(`Line ${line} of ${source} is not UTF-8. ${fix}`);
 }
@@ -2072,11 +2072,13 @@ function lossyText(bytes) {
   return legacyHookDecode(bytes).replaceAll(/\r(?!\n)/g, "\n");
 }
 function lineOfLoss(bytes, valuesOf = String) {
-  const text = lossyText(bytes.map((byte) => byte === 189 || byte === 253 ? byte - 1 : byte));
-  const numbered = text.split("\n").map((line2, index) => line2.replaceAll("\uFFFD", `\uFFFD${index + 1}\uFFFD`));
+  const numbered = marked(bytes).split("\n").map((line2, index) => line2.replaceAll("\uFFFD", `\uFFFD${index + 1}\uFFFD`));
   const whole = { depth: null, maxArrayLength: null, maxStringLength: null };
   const line = /\uFFFD(\d+)\uFFFD/.exec((0, import_node_util2.inspect)(valuesOf(numbered.join("\n")), whole))?.[1];
   return line === void 0 ? void 0 : Number(line);
+}
+function marked(bytes) {
+  return lossyText(bytes.map((byte) => byte === 189 || byte === 253 ? byte - 1 : byte));
 }
 function unmarkedUtf16(bytes) {
   const zeros = Array.from(bytes.subarray(0, 4), (byte) => byte === 0 ? "0" : "x").join("");

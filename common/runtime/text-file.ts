@@ -40,7 +40,7 @@ export function decodeText(bytes: Uint8Array, source: string, valuesOf: ValuesOf
   const line = text.includes('\uFFFD') ? lineOfLoss(bytes, valuesOf) : undefined
   if (line === undefined) return text
   // iconv would garble the letters that are in UTF-8 already.
-  const isMixed = getBOMEncoding(bytes) !== null || /[^\p{ASCII}\uFFFD]/u.test(text)
+  const isMixed = getBOMEncoding(bytes) !== null || /[^\p{ASCII}\uFFFD]/u.test(marked(bytes))
   const fix = isMixed
     ? 'Type that line again, and save it as UTF-8.'
     : fixOf(source, 'WINDOWS-1252', 'Latin-1')
@@ -55,14 +55,17 @@ export function lossyText(bytes: Uint8Array): string {
 
 /** The first line in which a value has bytes that cannot be decoded. */
 export function lineOfLoss(bytes: Uint8Array, valuesOf: ValuesOf = String): number | undefined {
-  // A file may really have U+FFFD, as EF BF BD or as FFFD. This makes it U+FFFC, and leaves valid bytes valid.
-  const text = lossyText(bytes.map((byte) => (byte === 0xbd || byte === 0xfd ? byte - 1 : byte)))
-  const numbered = text
+  const numbered = marked(bytes)
     .split('\n')
     .map((line, index) => line.replaceAll('\uFFFD', `\uFFFD${index + 1}\uFFFD`))
   const whole = { depth: null, maxArrayLength: null, maxStringLength: null }
   const line = /\uFFFD(\d+)\uFFFD/.exec(inspect(valuesOf(numbered.join('\n')), whole))?.[1]
   return line === undefined ? undefined : Number(line)
+}
+
+/** Has U+FFFD only for what cannot be decoded. A real one, EF BF BD or FFFD, becomes U+FFFC, and valid bytes stay valid. */
+function marked(bytes: Uint8Array): string {
+  return lossyText(bytes.map((byte) => (byte === 0xbd || byte === 0xfd ? byte - 1 : byte)))
 }
 
 /** Only for messages: nothing is decoded by this guess. */

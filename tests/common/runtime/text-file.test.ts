@@ -67,6 +67,7 @@ test('the printed command leaves a file alone that it cannot convert', () => {
 
 test.each([
   ['UTF-8 with a line in Latin-1', Buffer.concat([Buffer.from('a=ü\n'), latin1('b=ü\n')])],
+  ['a real U+FFFD with a line in Latin-1', Buffer.concat([Buffer.from('a=\uFFFD\n'), latin1('b=ü\n')])],
   ['UTF-8 to which PowerShell has appended', Buffer.concat([Buffer.from('a=1\n'), utf16('b=2\r\n')])],
   ['UTF-16 with half a character', utf16('\uFEFFa=1\nb=\uD83D\n')],
 ])('%s gets no command, which would garble the rest', (_, bytes) => {

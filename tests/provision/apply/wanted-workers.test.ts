@@ -80,3 +80,13 @@ test('a folder among the plugins is refused, because the hosts would lack it', a
 test('an unknown key only warns', async () => {
   expect((await workersWith(sinkWith({ flie: 'a' })))?.warnings).toEqual([expect.stringContaining('flie')])
 })
+
+test('Latin-1 in a plugin or in the file of a connector is refused, except in a comment', async () => {
+  const plugins = newPath('plugins')
+  mkdirSync(plugins)
+  writeFileSync(path.join(plugins, 'own.js'), '// Jürgen\nexport const colour = "grün"\n', 'latin1')
+  await expect(workersWith({ connect: { plugins } })).rejects.toThrow(/Line 2 of .*own\.js is not UTF-8/)
+  const out = newPath('connector')
+  writeFileSync(out, '# Jürgen\nfile=grün\n', 'latin1')
+  await expect(workersWith({ connectors: { out } })).rejects.toThrow(/Line 2 of .*connector is not UTF-8/)
+})
