@@ -2,7 +2,6 @@
 import { jest } from '@jest/globals'
 
 import { creationOf, ANY_ACL } from '../../common/protocol/acl-codes.ts'
-import { AlterClientQuotas } from '../../common/protocol/apis/alter-client-quotas.ts'
 import { CreateAcls } from '../../common/protocol/apis/create-acls.ts'
 import { CreateDelegationToken } from '../../common/protocol/apis/create-delegation-token.ts'
 import { DeleteAcls } from '../../common/protocol/apis/delete-acls.ts'
@@ -11,19 +10,16 @@ import { errorName } from '../../common/protocol/errors.ts'
 import type { PasswordLogin } from '../../common/security/log-in.ts'
 import { etcd } from '../setup/etcd.ts'
 import { type EtcdCluster, startEtcd } from '../support/etcd.ts'
-import { unpackFormerRelease } from '../support/former-release.ts'
 import { ADMIN, saslSettings } from '../support/logins.ts'
 import { describeWith } from '../support/requires.ts'
 import { acl } from '../support/security-tree.ts'
 import { type BrokerProcess, startBroker } from '../support/start-broker.ts'
-import { tempFolder } from '../support/temp-folder.ts'
 import { TestClient } from '../support/test-client.ts'
 import { WireClient } from '../support/wire-client.ts'
 
 jest.setTimeout(180_000)
 
 const ALICE: PasswordLogin = { mechanism: 'SCRAM-SHA-512', user: 'alice', password: 'secret of alice' }
-const folder = tempFolder()
 
 await describeWith(etcd, 'users, ACLs and tokens in etcd', (program) => {
   let quorum: EtcdCluster
@@ -66,27 +62,6 @@ await describeWith(etcd, 'users, ACLs and tokens in etcd', (program) => {
     const { topics } = await client.request(Metadata, 12, { topics: null }).finally(() => client.close())
     return topics.map(({ name }) => name)
   }
-
-  test('a broker of the former release tolerates the keys, and keeps a password when it sets a quota', async () => {
-    const release = folder('former-release')
-    unpackFormerRelease(release)
-    const former = await startBroker({ id: 2, quorum: `${quorum.connect}/kafka`, release })
-    const client = await TestClient.connect(former.address)
-    try {
-      const entity = [{ entityType: 'user', entityName: 'alice' }]
-      const ops = [{ key: 'producer_byte_rate', value: 1e9, remove: false }]
-      const { entries } = await client.request(AlterClientQuotas, 1, {
-        entries: [{ entity, ops }],
-        validateOnly: false,
-      })
-      expect(errorName(entries[0]!.errorCode)).toBe('NONE')
-      expect(former.logs.filter(({ level }) => level === 'error')).toEqual([])
-    } finally {
-      client.close()
-      await former.stop()
-    }
-    expect(await topicsSeenBy(ALICE)).toEqual(['orders'])
-  })
 
   test('a user who was just removed gets no token', async () => {
     const login = { ...ALICE, user: 'leaver' }

@@ -1,26 +1,19 @@
-/** Share groups in real processes: under kill -9, and beside the last release without them. */
-import { mkdirSync } from 'node:fs'
-import path from 'node:path'
+/** Share groups in real processes under kill -9. */
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { listGroups } from '../../client/admin/groups.ts'
-import { alterShareGroupOffsets, listShareGroupOffsets } from '../../client/admin/share-groups.ts'
+import { listShareGroupOffsets } from '../../client/admin/share-groups.ts'
 import { Cluster } from '../../client/cluster.ts'
 import { Reject } from '../../client/share/workers.ts'
 import { ShareConsumer } from '../../client/share/share-consumer.ts'
-import { RELEASES, unpackFormerRelease } from '../support/former-release.ts'
-import { Queue, valuesOf } from '../support/queue.ts'
+import { Queue } from '../support/queue.ts'
 import { randomFrom } from '../support/seeded-random.ts'
 import { isSoak } from '../support/soak.ts'
-import { type BrokerOptions, startBroker } from '../support/start-broker.ts'
 import { startCluster } from '../support/start-cluster.ts'
-import { tempFolder } from '../support/temp-folder.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { WireClient } from '../support/wire-client.ts'
 
 const KILLS = Number(process.env['KILLS'] ?? (isSoak ? 40 : 4))
 const PARTITIONS = 3
-const newPath = tempFolder()
 const ends: (() => unknown)[] = []
 
 async function endAll(): Promise<void> {
@@ -123,38 +116,3 @@ test('under kill -9, each job ends accepted or as a dead letter, and none comes 
   expect([...sent.difference(done).difference(letters)]).toEqual([])
   expect(letters.size).toBeLessThan(sent.size / 20)
 }, 1_800_000)
-
-test('share groups wait for the end of an upgrade, and their state outlives a rollback', async () => {
-  const [former, folder] = [newPath('former'), newPath('broker')]
-  unpackFormerRelease(former, RELEASES[4])
-  mkdirSync(folder)
-  const start = async (options: BrokerOptions) => {
-    const overrides = { 'offsets.topic.num.partitions': '1' }
-    const broker = await startBroker({
-      quorum: `embedded:${path.join(folder, 'metadata.db')}`,
-      overrides,
-      ...options,
-    })
-    ends.push(() => broker.stop())
-    return connect([broker.address])
-  }
-  const first = await start({ folder })
-  await first.client.createTopic('jobs', { replicationFactor: 1 })
-  await first.client.write('jobs', 0, ['done', 'waits'])
-  const reset = (group: string) =>
-    alterShareGroupOffsets(first.admin, group, [{ topic: 'jobs', partition: 0, startOffset: 0 }])
-  await reset('jobs')
-  await new Queue(first.admin, 'jobs').take(1)
-  await start({ id: 2, release: former })
-  const refusal = () => reset('other').then(() => '', String)
-  await waitUntil(
-    async () => (await refusal()).includes('broker 2 runs an earlier release'),
-    'share groups are refused',
-  )
-  await endAll()
-
-  expect(await listGroups((await start({ folder, release: former })).admin)).toEqual([])
-  await endAll()
-
-  expect(valuesOf(await new Queue((await start({ folder })).admin, 'jobs').take(1))).toEqual(['waits'])
-}, 180_000)

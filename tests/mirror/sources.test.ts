@@ -9,7 +9,7 @@ import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { MirrorStore } from '../../mirror/store.ts'
 import { wantedSettings } from '../../mirror/sync/settings.ts'
-import { unpackFormerRelease } from '../support/former-release.ts'
+import { LAST_RELEASE, unpackFormerRelease } from '../support/former-release.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { useTwoClusters } from './two-clusters.ts'
 
@@ -104,12 +104,12 @@ test('check, status and fail-over name missing users, but no account numbers', a
   expect((await two.run('fail-over')).remarks.join()).toContain('no password here: shop.')
 })
 
-test('0.4 and this release read the same notes, and a newer format is refused', async () => {
+test('the last release and this one read the same notes, and a newer format is refused', async () => {
   const { client } = (await twoClusters()).target
   const checkout = folder('former')
-  unpackFormerRelease(checkout, 'f7c6d63b')
-  const { Notes } = (await import(`${checkout}/mirror/notes.ts`)) as { Notes: typeof MirrorStore }
-  const [store, former] = [new MirrorStore(client, systemClock), new Notes(client, systemClock)]
+  unpackFormerRelease(checkout, LAST_RELEASE)
+  const last = (await import(`${checkout}/mirror/store.ts`)) as { MirrorStore: typeof MirrorStore }
+  const [store, former] = [new MirrorStore(client, systemClock), new last.MirrorStore(client, systemClock)]
   await store.write(['accepted', 'new', [1]], ['users', '', ['shop']])
   await former.write(['accepted', 'old', [2]])
   const producer = new Producer(client)

@@ -1,12 +1,10 @@
 /** A real connector captures one table through each converter, and `captured()` must give the same row. */
 import { avro, jsonSchema, protobuf, SchemaRegistry } from '../../schemas/api.ts'
-import * as present from '../../streams/api.ts'
 import { captured, KafkaStreams, StreamsBuilder } from '../../streams/api.ts'
 import { connectorOf } from '../connect/connectors/postgres/scenario.ts'
 import { recordsOf } from '../connect/support/records-of.ts'
 import { WorkerScene } from '../connect/support/worker-scene.ts'
 import { postgres } from '../setup/postgres.ts'
-import { unpackFormerRelease } from '../support/former-release.ts'
 import { type PostgresServer, startPostgres } from '../support/postgres.ts'
 import { startTestRegistry } from '../support/registry.ts'
 import { describeWith } from '../support/requires.ts'
@@ -138,15 +136,10 @@ await describeWith(postgres, 'a captured row', (programs) => {
       await waitUntil(isDone, 'the task has dealt with the column', 60_000)
       return { rest, output, keys, topic, status: async () => JSON.stringify(await rest.tasks(name)) }
     }
-    async function start(
-      library: typeof present,
-      id: string,
-      add: (builder: StreamsBuilder) => unknown,
-      warnings: string[] = [],
-    ) {
-      const builder = new library.StreamsBuilder()
+    async function start(id: string, add: (builder: StreamsBuilder) => unknown, warnings: string[] = []) {
+      const builder = new StreamsBuilder()
       add(builder)
-      const streams = new library.KafkaStreams(builder.build(), {
+      const streams = new KafkaStreams(builder.build(), {
         'application.id': id,
         'bootstrap.servers': scene.bootstrap,
         'state.dir': scene.folder,
@@ -157,15 +150,11 @@ await describeWith(postgres, 'a captured row', (programs) => {
       return streams
     }
 
-    test('comes once in a stream of release 0.5.0, and the next change ends the warning', async () => {
-      unpackFormerRelease(`${scene.folder}/release`, '0.5.0')
-      const former = (await import(`${scene.folder}/release/streams/api.ts`)) as typeof present
-      const { topic, status } = await capture('former', 'repair')
+    test('comes once in a stream, and the next change ends the warning', async () => {
+      const { topic, status } = await capture('once', 'repair')
       const ids: unknown[] = []
-      await start(former, 'former', (builder) =>
-        builder.stream(topic, former.captured()).peek((_, id) => void ids.push(id)),
-      )
-      await server.query('INSERT INTO former VALUES (3)')
+      await start('once', (builder) => builder.stream(topic, captured()).peek((_, id) => void ids.push(id)))
+      await server.query('INSERT INTO once VALUES (3)')
       await waitUntil(() => ids.includes(3), 'the stream has the new row', 60_000)
       expect(ids).toEqual([1, 2, 3])
       await waitUntil(async () => !(await status()).includes('warnings'), 'the status is clean', 60_000)
@@ -179,7 +168,7 @@ await describeWith(postgres, 'a captured row', (programs) => {
       const warnings: string[] = []
       const add = (builder: StreamsBuilder) =>
         builder.table('running.public.running', captured({ store: 'rows' }))
-      const rows = (await start(present, 'running', add, warnings)).store<number, { gone?: null }>('rows')
+      const rows = (await start('running', add, warnings)).store<number, { gone?: null }>('rows')
       await waitUntil(() => rows.get(1) !== undefined, 'the table has the row', 60_000)
       await server.query('ALTER TABLE running ADD gone date; INSERT INTO running VALUES (2)')
       const call = () => /undefined in earlier rows.*call POST (\S+)/.exec(warnings.join())?.[1]
@@ -205,7 +194,7 @@ await describeWith(postgres, 'a captured row', (programs) => {
         await scene.values(topic, 3)
         await waitUntil(async () => !(await status()).includes('warnings'), 'the status is clean', 60_000)
         const ids: unknown[] = []
-        await start(present, name, (builder) =>
+        await start(name, (builder) =>
           (kind === 'stream'
             ? builder.stream(topic, captured())
             : builder.table(topic, captured()).toStream()

@@ -31,9 +31,9 @@ export const VERSIONS = {
 } as const
 export type Version = keyof typeof VERSIONS
 
-/** Only the topic of refunds gets compacted, so only its stream needs a store. Releases up to 0.5 have no such option. */
+/** Only the topic of refunds gets compacted, so only its stream needs a store. */
 const STREAMS = `
-for (const [name, store] of [['payments'], ['refunds', process.env.BROKERKIT_WORKERS_FROM ? undefined : 'refund-keys'], ['fees', 'fee-rows']]) {
+for (const [name, store] of [['payments'], ['refunds', 'refund-keys'], ['fees', 'fee-rows']]) {
   const entries = builder[name === 'fees' ? 'table' : 'stream']('shop.ledger.' + name, captured({ store }))
   const subtracts = name === 'fees' ? [(sum, row) => ({ cents: sum.cents - row.cents })] : []
   entries.groupBy(() => 'ledger.' + name, { name })
@@ -42,19 +42,6 @@ for (const [name, store] of [['payments'], ['refunds', process.env.BROKERKIT_WOR
     .to('totals')
 }
 `
-
-/** 0.4 has no `captured`. This is what its users had to write for JsonConverter's events. */
-const CAPTURED_BY_HAND = `({ store }) => ({
-  store,
-  key: {
-    decode: (bytes) => JSON.parse(bytes).payload.id,
-    encode: (id) => Buffer.from('{"schema":{"type":"struct","fields":[{"type":"int32","optional":false,"default":0,"field":"id"}],"optional":false,"name":"shop.public.' + store + '.Key"},"payload":{"id":' + id + '}}'),
-  },
-  value: {
-    decode: (bytes) => JSON.parse(bytes).payload.after,
-    encode: (after) => Buffer.from(JSON.stringify({ payload: { after } })),
-  },
-})`
 
 export class ReportProcess {
   output = ''
@@ -65,8 +52,7 @@ export class ReportProcess {
     const [pattern, replacement] = VERSIONS[version].edit
     const url = converters['schema.registry.url']
     const imports = `
-      import * as library from '${WORKERS_CHECKOUT}/lib/streams.js'
-      const { KafkaStreams, StreamsBuilder, captured: read = ${CAPTURED_BY_HAND} } = library
+      import { KafkaStreams, StreamsBuilder, captured as read } from '${WORKERS_CHECKOUT}/lib/streams.js'
       const serdes = {}
       if (${url !== undefined}) {
         const { avro, SchemaRegistry } = await import('${WORKERS_CHECKOUT}/lib/schemas.js')

@@ -1,4 +1,4 @@
-/** Streams, Connect, the console, the schema registry and the mirror go on with what an earlier release stored. */
+/** Streams, queues, Connect, the console, the schema registry and the mirror go on with what an earlier release stored. */
 import { appendFileSync, readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
 
@@ -12,6 +12,7 @@ import { HistoryStore } from '../../console/history/store.ts'
 import { HEALTH_FILE } from '../../diagnosis/console-problems.ts'
 import { freePorts } from '../support/free-ports.ts'
 import { ADMIN } from '../support/logins.ts'
+import { Queue, valuesOf } from '../support/queue.ts'
 import { recordingLogger } from '../support/recording-logger.ts'
 import { fixed } from '../support/registry.ts'
 import { tempFolder } from '../support/temp-folder.ts'
@@ -98,6 +99,13 @@ describe.each(releasesWith('streams-shop'))(
     })
   },
 )
+
+test('a queue goes on after a rollback to 0.5, which had no queues', async () => {
+  const folder = newPath('queue')
+  unpackSample('0.5.0', 'queue-rolled-back', folder)
+  const taken = await withBroker(folder, ({ cluster }) => new Queue(cluster, 'jobs').take(2))
+  expect(valuesOf(taken)).toEqual(['waits', 'new'])
+})
 
 test.each(releasesWith('connect'))(
   'the connectors of release %s keep their state, and go on at their offsets',

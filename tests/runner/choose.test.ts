@@ -60,7 +60,7 @@ describe('a change', () => {
     ['tests/broker/main.test.ts', [broker], [pure, hosts]],
     ['tests/support/systemd-hosts.ts', [hosts], [pure, broker]],
     ['tests/install/application.ts', [install], [pure, hosts]],
-    ['tests/fixtures/checkout-5d4c42a.tar.br', ['cluster/two-releases'], [pure]],
+    ['tests/fixtures/checkout-0.6.0.tar.br', ['cluster/two-releases'], [pure]],
     ['tests/runner/costs.tsv', ['runner/choose'], [pure, hosts]],
     ['bench/headline.ts', ['bench/headline'], [pure, broker, hosts]],
     ['docs/client.md', ['docs', 'client/page'], [pure, hosts, image]],

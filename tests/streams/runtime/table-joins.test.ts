@@ -1,10 +1,8 @@
 /** A stream finds its partners in a table whose times differ from its own. */
-import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { LATEST, listOffsets, Producer } from '../../../client/api.ts'
 import * as today from '../../../streams/api.ts'
-import { unpackFormerRelease } from '../../support/former-release.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { built, numbers, Scene } from './scene.ts'
 
@@ -26,11 +24,11 @@ async function shop(shape: (typeof SHAPES)[number] = 'plain') {
       topic,
       keys.map((key) => ({ key, value: JSON.stringify({ at, text }) })),
     )
-  function topology({ StreamsBuilder, json } = today): today.Topology {
-    const builder = new StreamsBuilder()
+  function topology(): today.Topology {
+    const builder = new today.StreamsBuilder()
     const read = (topic: string, side: string) => {
       const stream = builder.stream(topic, {
-        value: json<{ at: number; text: string }>(),
+        value: today.json<{ at: number; text: string }>(),
         timestamp: ({ at }) => at,
       })
       return shape.endsWith(side) ? stream.repartition({ name: side }) : stream
@@ -111,7 +109,7 @@ describe.each(SHAPES)('%s', (shape) => {
     expect((await results(45)).slice(42)).toEqual(['0 b', '39 b', 'known ab'])
   })
 
-  test('a stop warns while 0.4 would repeat rows, and its advice leaves nothing to repeat', async () => {
+  test('a stop warns while Java would repeat rows, and its advice leaves nothing to repeat', async () => {
     const { topology, customer, order, results } = await shop(shape)
     const warnings: string[] = []
     const start = (settings: object) =>
@@ -186,39 +184,6 @@ test('an order waits for its customer as long as the table is being loaded, and 
   )
   expect(joined).toEqual(['last a'])
 })
-
-test.each([
-  ['632c876d', 2],
-  ['f7c6d63b', 0],
-] as const)(
-  'an application of release %s keeps its default of max.task.idle.ms, until that is set',
-  async (release, notices) => {
-    const folder = scene.newPath('release')
-    unpackFormerRelease(folder, release)
-    const library = (await import(path.join(folder, 'lib/streams.js'))) as typeof today
-    const { topology, customer, order, results } = await shop()
-    await customer(1, 'a', 'k')
-    await order(2, 'k')
-    const former = new library.KafkaStreams(topology(library), {
-      'application.id': scene.name,
-      'bootstrap.servers': scene.cluster.settings.bootstrap,
-      'state.dir': scene.stateDir,
-    })
-    try {
-      await former.start()
-      await results(1)
-    } finally {
-      await former.close()
-    }
-    for (const [index, config] of [{}, {}, BRIEF, {}].entries()) {
-      const streams = await scene.start(config, topology())
-      await order(3 + index, 'k')
-      await results(2 + index)
-      await streams.close()
-    }
-    expect(scene.warnings.filter((one) => one.includes('keeps max.task.idle.ms=0'))).toHaveLength(notices)
-  },
-)
 
 test('a join that serves as a filter warns ever more rarely', () => {
   const driver = new today.TestDriver(

@@ -1,7 +1,11 @@
-/** Today's worker takes over connectors from a worker of 0.4, which stored neither the bytes of keys nor the names of hidden columns. */
+/** Today's worker takes over connectors from the topics that a worker of an earlier release has left. */
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
+
+import { createTopics, Producer } from '../../../../client/api.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
+import { FOLDER } from '../../../promises/stored/samples.ts'
 import { postgres } from '../../../setup/postgres.ts'
-import { unpackFormerRelease } from '../../../support/former-release.ts'
 import { type PostgresServer, startPostgres } from '../../../support/postgres.ts'
 import { describeWith } from '../../../support/requires.ts'
 import { waitUntil } from '../../../support/wait-until.ts'
@@ -9,23 +13,28 @@ import { recordsOf } from '../../support/records-of.ts'
 import { WorkerScene } from '../../support/worker-scene.ts'
 import { connectorOf } from './scenario.ts'
 
-const PATIENCE_MS = 120_000
-const HIDING = { 'column.mask.with.3.chars': '.*[.]t[.]card', 'column.exclude.list': '.*[.]t[.]pin' }
-
-interface Case {
-  readonly key?: string
-  readonly settings?: Properties
-  /** Runs between the two workers. */
-  readonly migration?: string
-  readonly stop?: string
+/** The files of a database are too large for a sample, but the same SQL gives a new server the same oids. */
+interface Sample {
+  readonly sql: readonly string[]
+  /** Without the keys of `connectorOf`. */
+  readonly connectors: Record<string, Properties>
+  /** The tables' topics, and then that of the offsets. */
+  readonly topics: readonly {
+    readonly name: string
+    readonly id: string
+    readonly configs: Record<string, string>
+    readonly records: readonly { readonly key: string; readonly value: string }[]
+  }[]
 }
 
-const CASES: Record<string, Case> = {
+const PATIENCE_MS = 120_000
+/** By connector. The migration runs between the two workers. */
+const CASES: Record<string, { readonly migration?: string; readonly stop?: string }> = {
   unchanged: {},
-  uuid: { key: 'uuid DEFAULT gen_random_uuid()' },
-  identity: { key: 'bigint GENERATED ALWAYS AS IDENTITY' },
-  unknown_type: { settings: { 'drift.handling.mode': 'warn', 'include.unknown.datatypes': 'false' } },
-  schemaless: { settings: { 'key.converter': 'JsonConverter', 'key.converter.schemas.enable': 'false' } },
+  uuid: {},
+  identity: {},
+  unknown_type: {},
+  schemaless: {},
   migrated: { migration: 'ADD note text, ALTER n SET DEFAULT 7, DROP words' },
   other_name: { migration: 'RENAME words TO terms' },
   hidden_name: { migration: 'RENAME pin TO code', stop: 'was hidden before the upgrade' },
@@ -33,34 +42,57 @@ const CASES: Record<string, Case> = {
 }
 const scene = new WorkerScene()
 
-await describeWith(postgres, 'an upgrade from 0.4', (programs) => {
+await describeWith(postgres, 'an upgrade', (programs) => {
   let server: PostgresServer
-  beforeAll(async () => void (server = await startPostgres(programs)), PATIENCE_MS)
-  afterAll(() => server.stop())
+  beforeEach(async () => void (server = await startPostgres(programs)), PATIENCE_MS)
+  afterEach(() => server.stop())
 
-  test('stops only the connectors whose key or hidden column has changed meanwhile', async () => {
-    const release = `${scene.folder}/release`
-    unpackFormerRelease(release, 'f7c6d63b')
-    const former = await scene.process('distributed', { 'connector.isolation': 'none' }, release)
-    for (const [name, { key = 'serial', settings }] of Object.entries(CASES)) {
-      await server.query(`CREATE SCHEMA ${name};
-        CREATE TABLE ${name}.t (id ${key} PRIMARY KEY, gone int, n int, card text, pin text, words tsvector, twice int GENERATED ALWAYS AS (2 * n) STORED);
-        ALTER TABLE ${name}.t DROP gone; INSERT INTO ${name}.t (n, card, pin) VALUES (1, 'secret', 'secret')`)
-      const usual = { ...HIDING, 'schema.include.list': name, 'drift.handling.mode': 'repair' }
-      await former.rest.put(name, connectorOf(server, name, { ...usual, ...settings }))
-      const offsets = async () => JSON.stringify(await former.rest.call('GET', `/connectors/${name}/offsets`))
-      await waitUntil(
-        async () => (await offsets()).includes('"read":null'),
-        `${name} has read its table`,
-        PATIENCE_MS,
+  /** Restores the database and the topics. Returns the function that starts a worker with the connectors. */
+  async function restore(release: string, sample: string) {
+    const text = readFileSync(path.join(FOLDER, release, `${sample}.json`), 'utf8')
+    const { sql, connectors, topics } = JSON.parse(text) as Sample
+    // The recorded server was in the next file of the WAL, and this one must not precede it.
+    const skip = ['pg_switch_wal()', `pg_logical_emit_message(false, '', '')`, 'pg_switch_wal()']
+    for (const one of [...sql, ...skip.map((call) => `SELECT ${call}`)]) await server.query(one)
+    let lsn = 0
+    for (const name of Object.keys(connectors)) {
+      const [slot] = await server.query<{ lsn: number }>(
+        `SELECT (lsn - '0/0')::float8 AS lsn FROM pg_create_logical_replication_slot('${name}', 'pgoutput')`,
       )
+      lsn = slot!.lsn
     }
-    await former.stop()
+
+    // The places in the WAL and the ids of the topics become those of this server and this broker.
+    const producer = new Producer(scene.cluster)
+    const ids = new Map<string, string>()
+    const adapted = (value: string): string =>
+      ids
+        .entries()
+        .reduce((all, pair) => all.replaceAll(...pair), value)
+        .replaceAll(/("(?:lsn\w*|last_commit_before)":)\d+/g, `$1${lsn}`)
+    for (const { name, id, configs, records } of topics) {
+      await createTopics(scene.cluster, [{ name, configs }])
+      await producer.sendAll(records.map(({ key, value }) => ({ topic: name, key, value: adapted(value) })))
+      ids.set(id, (await scene.cluster.metadata([name])).topics[0]!.topicId)
+    }
+    await producer.close()
+    return async () => {
+      const settings = { 'group.id': sample, 'task.restart.backoff.max.ms': '5000' }
+      const worker = await scene.worker('distributed', settings)
+      for (const [name, keys] of Object.entries(connectors))
+        await worker.rest.put(name, connectorOf(server, name, keys))
+      return worker
+    }
+  }
+
+  // That release stored neither the bytes of keys nor the names of hidden columns.
+  test('from 0.4 stops only the connectors whose key or hidden column has changed meanwhile', async () => {
+    const start = await restore('f7c6d63b', 'capture-keys')
     for (const [name, { migration }] of Object.entries(CASES)) {
       if (migration) await server.query(`ALTER TABLE ${name}.t ${migration}`)
       await server.query(`UPDATE ${name}.t SET n = 2`)
     }
-    const { rest } = await scene.worker('distributed', { 'task.restart.backoff.max.ms': '5000' })
+    const { rest } = await start()
     for (const [name, { stop }] of Object.entries(CASES)) {
       const topic = `${name}.${name}.t`
       const shown = async () =>
@@ -75,4 +107,16 @@ await describeWith(postgres, 'an upgrade from 0.4', (programs) => {
       expect(records.map(({ value }) => String(value)).join()).not.toContain('secret')
     }
   }, 600_000)
+
+  test('after a rollback to 0.5 keeps the confirmations of a dropped partition and a moved topic, which cover no later loss', async () => {
+    const { rest, output } = await (await restore('0.5.0', 'capture-rolled-back'))()
+    const status = async (): Promise<string> => JSON.stringify(await rest.tasks('shop'))
+    await server.query('INSERT INTO t VALUES (5, 5)')
+    const values = await scene.values('shop.public.t', 6)
+    expect(values.map((value) => /"n":(\d+)/.exec(value)![1]).join()).toBe('1,77,2,3,4,5')
+    expect(await status()).not.toMatch(/warnings|trace/)
+    await server.query('TRUNCATE t')
+    await waitUntil(async () => (await status()).includes('was truncated'), 'the task stops', PATIENCE_MS)
+    expect(output() + (await status())).not.toMatch(/may lack rows|lost a partition|pg_upgrade/)
+  }, 300_000)
 })
