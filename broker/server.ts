@@ -634,7 +634,6 @@ export class BrokerServer {
       ...placeOf(config),
       ...replicas.unavailableReplicas(),
       completeSince: logs.completeSince(),
-      canDrain: true as const,
       ...(ends !== undefined && { logEnds: ends }),
     }
     const registration = await metadata.register(identity, config.get('quorum.session.timeout.ms'))

@@ -1,6 +1,6 @@
 /** The names of the canary (docs/design/symptoms.md). Brokers leave them out of lists, and provisioning ignores the topic. */
 
-/** It begins like the topics of the probe, so that a restore by an earlier release leaves it out too. */
+/** It begins like the topics of the probe, so that a restore leaves it out too. */
 export const CANARY_TOPIC = 'brokerkit-probe-canary'
 export const CANARY_CLIENT = 'brokerkit-canary'
 /** A number follows. */

@@ -15,7 +15,7 @@ export interface ConsoleHealth {
   /** The nodes whose consoles do not answer. */
   readonly silentNodes: readonly number[]
   readonly channels: readonly { readonly name: string; readonly error: string | null }[]
-  /** Its findings of `REPORTED_KINDS`, and about when it had them. Consoles of earlier releases do not write this. */
+  /** Its findings of `REPORTED_KINDS`, and about when it had them. A file that an earlier release has stored lacks this. */
   readonly report?: {
     readonly atMs: number
     readonly findings: readonly Finding[]

@@ -24,7 +24,7 @@ export interface Finding {
   readonly why: string
   /** What fixes the problem: a command line, or instructions if no command does. */
   readonly command: string
-  /** `command` as words and command lines. A console of an earlier release sends none. */
+  /** `command` as words and command lines. The alerts that an earlier release has stored have none. */
   readonly steps?: readonly Step[]
   /** Only if the cause is not known: the last errors of the service, and the latest change of the cluster. */
   readonly evidence?: readonly string[]

@@ -7,7 +7,7 @@ export function samplesOf(text: string, name: string): { readonly label: string;
   }))
 }
 
-/** The version of brokerkit in a broker's metrics. Brokers before 0.5 do not report it. */
+/** The version of brokerkit in a broker's metrics. */
 export function versionIn(text: string): string | undefined {
   return samplesOf(text, 'kafka_runtime_version_info')[0]?.label
 }

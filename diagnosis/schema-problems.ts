@@ -25,7 +25,6 @@ export function unreadableIn(health: string): UnreadableRecord[] {
 export function unreadableSchemas(
   services: readonly { readonly unreadable?: readonly UnreadableRecord[] }[],
   target: ToolTarget = 'HOST:9092',
-  verb = (words: string): string => `npm run provision -- ${words}`,
 ): Problem[] {
   const byOffset = new Map(
     services.flatMap(({ unreadable = [] }) => unreadable).map((one) => [one.offset, one]),
@@ -38,13 +37,13 @@ export function unreadableSchemas(
           text: `the schema registry lacks the first records of _schemas: ${reason}`,
           cause: 'most likely its files were removed from all replicas.',
           why: 'the registry serves the remaining schemas, but accepts no new ones. Consumers cannot decode records with a lost schema.',
-          ...fix`if the cluster has a bucket, restore the topic: docs/runbooks/removed-files.md#schemas-are-lost. Otherwise continue with the remaining schemas, which deletes nothing: [[${verb('schemas rewrite --accept-loss')}]]`,
+          ...fix`if the cluster has a bucket, restore the topic: docs/runbooks/removed-files.md#schemas-are-lost. Otherwise continue with the remaining schemas, which deletes nothing: [[npm run provision -- schemas rewrite --accept-loss]]`,
         }
       : {
           kind: 'schemas-unreadable',
           about: String(offset),
           text: `the schema registry cannot use the record at offset ${offset} of _schemas: ${reason}`,
-          ...fix`read it, as an administrator: [[kafka-console-consumer ${toolOptions(target)} --topic _schemas --partition 0 --offset ${offset} --max-messages 1 --formatter-property print.key=true]]. If it is a schema, discarding it leaves the records with its id unreadable. Otherwise: [[${verb(`schemas discard ${offset}`)}]]`,
+          ...fix`read it, as an administrator: [[kafka-console-consumer ${toolOptions(target)} --topic _schemas --partition 0 --offset ${offset} --max-messages 1 --formatter-property print.key=true]]. If it is a schema, discarding it leaves the records with its id unreadable. Otherwise: [[${`npm run provision -- schemas discard ${offset}`}]]`,
         },
   )
 }

@@ -34,7 +34,7 @@ export function say(words: string): Fix {
   return fix`${words}`
 }
 
-/** A line without steps is only words. Consoles of an earlier release send such lines. */
+/** A line without steps is only words. An earlier release has stored such lines with its alerts. */
 export function fixIn({ command, steps }: Pick<Fix, 'command'> & Partial<Fix>): Fix {
   return steps === undefined ? say(command) : { command, steps }
 }

@@ -13945,7 +13945,7 @@ async function describeClients(cluster, options = {}) {
     } catch (error) {
       if (!(error instanceof KafkaError) || error.error.endsWith("AUTHORIZATION_FAILED")) throw error;
       gaps.push(
-        error.error === "UNSUPPORTED_VERSION" ? `Broker ${broker} cannot list its clients. That needs a release of brokerkit after 0.5.0.` : `The clients of broker ${broker} are missing: ${error.text}`
+        error.error === "UNSUPPORTED_VERSION" ? `Broker ${broker} cannot list its clients. Only the brokers of brokerkit can.` : `The clients of broker ${broker} are missing: ${error.text}`
       );
       return [];
     }

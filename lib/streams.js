@@ -5484,7 +5484,7 @@ var StoreHistory = class {
   #settings;
   #topicIds;
   #keepsState;
-  constructor({ subtopologies }, settings, topicIds, keepsState = () => true) {
+  constructor({ subtopologies }, settings, topicIds, keepsState) {
     const nameOf3 = (topic) => topicName(settings.applicationId, topic);
     this.#settings = settings;
     this.#topicIds = topicIds;
@@ -6355,39 +6355,6 @@ var IdleFiles = class {
 // streams/runtime/shift.ts
 init_node_20();
 var import_api16 = require("./client.js");
-
-// streams/runtime/former-default.ts
-init_node_20();
-var FORMER_DEFAULT = "@0.3";
-var FORMER_ORDER = "@0.4";
-function withFormerDefault(settings, { subtopologies }, offsets) {
-  if (settings.isIdleSet || subtopologies.every(({ order }) => order.sources.size === 0)) return settings;
-  const names = markNames(offsets);
-  const stores = subtopologies.flatMap((plan) => plan.stores);
-  const [hasShapes, hasFormats] = [shapeMark, formatMark].map(
-    (markOf) => stores.some((store) => names.has(markOf(store)[0]))
-  );
-  if (!names.has(FORMER_DEFAULT) && (!hasShapes || hasFormats)) return settings;
-  settings.warn(
-    `The application ${settings.applicationId} comes from brokerkit 0.3, so it keeps max.task.idle.ms=0 until it is reset. Set max.task.idle.ms to 0 to keep that for good, or to 1000 so that records wait for earlier ones in idle partitions.`
-  );
-  return { ...settings, maxIdleMs: 0, formerMarks: [FORMER_DEFAULT] };
-}
-function withFormerOrder(settings, topology, offsets) {
-  const [plans, names] = [topology.subtopologies, markNames(offsets)];
-  const isFormer = names.has(FORMER_ORDER) || plans.some(({ stores }) => stores.some((store) => names.has(formatMark(store)[0]))) && ![...names].some((name) => name.startsWith(STEPS));
-  if (!isFormer || plans.every(({ order, formerOrder }) => order.sources.size === formerOrder.sources.size))
-    return { settings, topology };
-  return {
-    settings: { ...settings, formerMarks: [...settings.formerMarks, FORMER_ORDER] },
-    topology: { ...topology, subtopologies: plans.map((plan) => ({ ...plan, order: plan.formerOrder })) }
-  };
-}
-function markNames(offsets) {
-  return new Set(
-    offsets.flatMap(({ metadata }) => decodeMetadata(metadata)?.marks.map(([name]) => name) ?? [])
-  );
-}
 
 // streams/runtime/task-set.ts
 init_node_20();
@@ -8127,10 +8094,10 @@ var RunningTask = class {
   #strides = [];
   #slowestReader;
   /** The task's partitions are paused until now. */
-  constructor(task, consumer, maxIdleMs, room, starts = [], history, captured2 = []) {
+  constructor(task, consumer, maxIdleMs, room, starts, history, captured2 = []) {
     this.captured = captured2;
     this.#history = history;
-    this.#historyMarks = new Map(starts.map((start2) => [start2.topic, history?.marksFrom(start2)]));
+    this.#historyMarks = new Map(starts.map((start2) => [start2.topic, history.marksFrom(start2)]));
     this.task = task;
     this.committed = starts;
     this.#consumer = consumer;
@@ -8276,7 +8243,7 @@ var RunningTask = class {
       const history = this.#historyMarks.get(input.topic)?.(offset, input.hasProcessed) ?? [];
       const full = this.task.metadataOf(input, [...needed, ...history]);
       const fits2 = full.length <= MAX_METADATA_CHARS;
-      if (!fits2) this.#history?.reportNoRoom(input.topic);
+      if (!fits2) this.#history.reportNoRoom(input.topic);
       const metadata = fits2 ? full : this.task.metadataOf(input, needed);
       return { topic: input.topic, partition: input.partition, offset, metadata };
     });
@@ -9120,15 +9087,6 @@ var Shift = class {
     if (performance.now() >= this.#purgeAtMs) this.#purge(offsets);
     this.#commitAtMs = performance.now() + this.#around.settings.commitIntervalMs;
   }
-  /** The commit before tasks leave. Their next owner may have release 0.4, which would ignore deferred work. */
-  async handOver({ withFiles = false } = {}) {
-    await this.commit({ withFiles });
-    if (!this.#around.settings.formerMarks.includes(FORMER_ORDER)) return;
-    while (this.tasks.running.some(({ task }) => task.hasDeferred)) {
-      for (const { task } of this.tasks.running) task.runDeferred();
-      await this.commit();
-    }
-  }
   #waitMs() {
     const { running, globals } = this.tasks;
     if (globals === void 0 || this.#isSettling) return MAX_WAIT_MS;
@@ -9351,11 +9309,11 @@ var Worker = class {
       if (performance.now() >= this.#choresAtMs) this.#doChores(shift);
       afterStep();
     }
-    await shift.handOver({ withFiles: true });
+    await shift.commit({ withFiles: true });
     this.#reportStraggler(shift);
     if (this.peers.length === 1 && shift.tasks.running.some(({ isAheadOfOffsets }) => isAheadOfOffsets))
       this.#around.settings.warn(
-        "Stopping. Some records still wait for their turn, and the next start takes them. Java and earlier releases would repeat the records after them. Before you change to these, stop the producers of its input, and run it until its lag is 0."
+        "Stopping. Some records still wait for their turn, and the next start takes them. Java would repeat the records after them. Before you change to Java, stop the producers of its input, and run it until its lag is 0."
       );
   }
   async #endShift() {
@@ -9388,7 +9346,7 @@ var Worker = class {
     const shift = this.#shift;
     if (shift === void 0) return;
     try {
-      await shift.handOver();
+      await shift.commit();
       shift.tasks.stop(partitions);
       then?.(shift);
       shift.wake();
@@ -9718,6 +9676,39 @@ var BadRecords = class {
 };
 function whereText(place) {
   return place === void 0 ? "in a scheduled call" : `at ${placeText(place)}`;
+}
+
+// streams/runtime/former-default.ts
+init_node_20();
+var FORMER_DEFAULT = "@0.3";
+var FORMER_ORDER = "@0.4";
+function withFormerDefault(settings, { subtopologies }, offsets) {
+  if (settings.isIdleSet || subtopologies.every(({ order }) => order.sources.size === 0)) return settings;
+  const names = markNames(offsets);
+  const stores = subtopologies.flatMap((plan) => plan.stores);
+  const [hasShapes, hasFormats] = [shapeMark, formatMark].map(
+    (markOf) => stores.some((store) => names.has(markOf(store)[0]))
+  );
+  if (!names.has(FORMER_DEFAULT) && (!hasShapes || hasFormats)) return settings;
+  settings.warn(
+    `The application ${settings.applicationId} comes from brokerkit 0.3, so it keeps max.task.idle.ms=0 until it is reset. Set max.task.idle.ms to 0 to keep that for good, or to 1000 so that records wait for earlier ones in idle partitions.`
+  );
+  return { ...settings, maxIdleMs: 0, formerMarks: [FORMER_DEFAULT] };
+}
+function withFormerOrder(settings, topology, offsets) {
+  const [plans, names] = [topology.subtopologies, markNames(offsets)];
+  const isFormer = names.has(FORMER_ORDER) || plans.some(({ stores }) => stores.some((store) => names.has(formatMark(store)[0]))) && ![...names].some((name) => name.startsWith(STEPS));
+  if (!isFormer || plans.every(({ order, formerOrder }) => order.sources.size === formerOrder.sources.size))
+    return { settings, topology };
+  return {
+    settings: { ...settings, formerMarks: [...settings.formerMarks, FORMER_ORDER] },
+    topology: { ...topology, subtopologies: plans.map((plan) => ({ ...plan, order: plan.formerOrder })) }
+  };
+}
+function markNames(offsets) {
+  return new Set(
+    offsets.flatMap(({ metadata }) => decodeMetadata(metadata)?.marks.map(([name]) => name) ?? [])
+  );
 }
 
 // streams/kafka-streams.ts

@@ -1,14 +1,14 @@
 /**
  * The formats of the mirror's stored state. A note is one JSON value in the store (store.ts).
  *
- * Older releases read these notes during an upgrade and after a rollback. So never rename a kind or a field. New kinds and new
+ * The notes of every release must open, and the release before reads ours during an upgrade and after a rollback. So never rename a kind or a field. New kinds and new
  * optional fields are safe, and need no new version.
  */
 import type { LateGroup, MirroredTopic, MirrorProblem } from '../common/mirror.ts'
 import type { Acl } from '../common/protocol/acl-codes.ts'
 import type { EndReport } from './commands/reports.ts'
 
-/** Raise it only for a change that older releases would misread. A note without a version has version 1. */
+/** Raise it only for a change that the release before would misread. A note without a version has version 1. */
 export const NOTES_VERSION = 1
 
 export interface PartitionLag {

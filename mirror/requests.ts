@@ -129,13 +129,13 @@ export async function fetchOne(
   return fetched
 }
 
-/** Throws for a broker without mirror support, which would ignore the tagged fields with the conditions. */
+/** Throws for another kind of broker, such as Apache Kafka's, which would ignore the tagged fields with the conditions. */
 export async function mustTakeCopies(connection: Connection): Promise<void> {
   if ((await connection.versions()).takesCopies) return
   const { host, port } = connection.address
   throw new KafkaError(
     'UNSUPPORTED_VERSION',
-    `The broker at ${host}:${port} has a release without the mirror. Run: npm run provision -- upgrade`,
+    `The broker at ${host}:${port} cannot take copies. The mirror writes only to the brokers of brokerkit.`,
   )
 }
 

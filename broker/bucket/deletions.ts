@@ -38,11 +38,7 @@ export async function markDeleted(
   deletion: Deletion,
   options?: CallOptions,
 ): Promise<void> {
-  // Earlier releases would commit all of `offsets` for consumer groups.
-  const [offsets, shareOffsets] = [undefined, true].map((kind) =>
-    deletion.offsets.filter(({ isShare }) => isShare === kind),
-  )
-  const mark = encodeDocument({ ...deletion, offsets, shareOffsets })
+  const mark = encodeDocument(deletion)
   await store.put(`${deletionFolder(deletion.topicId)}${brokerId}.json`, mark, options)
 }
 
@@ -110,6 +106,7 @@ export async function purgeTopic(
   await removeMarks(store, topicId, options)
 }
 
+/** The marks that release 0.6 has stored list the offsets of share groups apart. */
 function decodeDeletion(topicId: string, { name, deletedMs, offsets, shareOffsets = [] }: Fields): Deletion {
   return {
     topicId,

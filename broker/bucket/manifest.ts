@@ -25,7 +25,7 @@ export interface BucketSegment {
   readonly maxTimestamp: number
   /** The lowest first offset in `.txnindex`. Both are absent if the segment has no marker that aborts records. */
   readonly firstAborted?: number
-  /** Marks the last batch that compaction has not changed. Shortened segments and segments of 632c876d have no mark. */
+  /** Marks the last batch that compaction has not changed. Shortened segments and those that release 0.3 has stored have no mark. */
   readonly lastBatch?: BatchMark
   /** Compaction has removed records because of later ones before this offset. A log that ends earlier may lack their keys. */
   readonly compactedBy?: number
@@ -42,7 +42,7 @@ export interface TopicDescription {
   readonly partitions: number
   readonly replicationFactor: number
   readonly configs: Readonly<Record<string, string>>
-  /** The leader's settings from which topics get their defaults. The first release with a bucket did not write them. */
+  /** The leader's settings from which topics get their defaults. Release 0.3 has not stored them. */
   readonly inherited?: Readonly<Record<string, string>>
   /** The text of the log's `data-keys`: wrapped keys, one on each line. */
   readonly dataKeys: string
@@ -67,7 +67,7 @@ export interface EndedEdition
 export interface SetAside {
   readonly sinceMs: number
   readonly segments: readonly BucketSegment[]
-  /** The edition that had them. Absent if they are damaged, if their manifest was lost, or if the first release with a bucket has written them. */
+  /** The edition that had them. Absent if they are damaged, if their manifest was lost, or if release 0.3 has stored them. */
   readonly edition?: number
   /** Present if they are all that the edition had at its end. */
   readonly ended?: EndedEdition
@@ -105,7 +105,7 @@ export interface Manifest extends PartitionId {
   /** -1 if no batch had a producer id. */
   readonly maxProducerId: number
   readonly setAside: readonly SetAside[]
-  /** The first release with a bucket knows none of the next four, and drops them. */
+  /** A manifest that release 0.3 has stored lacks the next four. */
   readonly edition?: Edition
   readonly rewound?: Rewound
   /** How far the log was compacted when the last new copy began. */

@@ -1,6 +1,6 @@
 /**
  * The ids, ports and folders of the brokers of one node (`broker.processes`). The broker and provisioning both compute
- * them here. Every kit looks for this file in a release (provision/steps/kept-processes.ts), so it must keep its path.
+ * them here.
  *
  *   index   id              ports             log directories
  *   0       node.id         as configured     as configured               the first broker

@@ -105,12 +105,6 @@ export class Encryption {
         `${topic} cannot have a key, because groups and transactions must work without a key service`,
       )
     }
-    const older = olderBrokers(metadata.image)
-    if (older.length > 0) {
-      throw refusal(
-        `broker ${older.join(', ')} runs a release without topic keys, and would store records unencrypted. Upgrade all brokers first`,
-      )
-    }
     await masters.versionOf(master).catch((error: Error) => {
       throw refusal(`broker ${config.brokerId} cannot use this master key: ${error.message}`)
     })
@@ -148,18 +142,12 @@ export class Encryption {
   }
 
   #changed(image: MetadataImage, delta: ImageDelta, previous: MetadataImage): void {
-    const { dataKeys, rewound, brokers } = delta
+    const { dataKeys, rewound } = delta
     for (const name of delta.topics.keys()) this.#follow(image.topics.get(name))
     for (const key of dataKeys ?? []) this.#readTree(key)
     if (this.#byTopicId.size === 0) return
     if (rewound) this.#keepSettings(previous, image)
     if (dataKeys !== undefined || rewound) void this.#copyKeys()
-    const older = olderBrokers(image).filter((id) => brokers.has(id))
-    if (older.length === 0) return
-    this.#options.logger.error(
-      { brokers: older },
-      'a broker runs a release without topic keys. Where it leads, it stores new records unencrypted, and consumers stop at sealed ones. Upgrade it',
-    )
   }
 
   #keepSettings(previous: MetadataImage, restored: MetadataImage): void {
@@ -237,8 +225,4 @@ export class Encryption {
       })
     }
   }
-}
-
-function olderBrokers({ brokers }: MetadataImage): number[] {
-  return [...brokers.values()].filter(({ hasTopicKeys }) => hasTopicKeys !== true).map(({ id }) => id)
 }

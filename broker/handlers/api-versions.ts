@@ -9,7 +9,7 @@ import { DescribeClients } from '../../common/protocol/describe-clients.ts'
 import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
 import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
-import { finalizedFeatures, SUPPORTED_FEATURES } from './support/features.ts'
+import { FEATURES_EPOCH, FINALIZED_FEATURES, SUPPORTED_FEATURES } from './support/features.ts'
 import type { ServedApi } from './registry.ts'
 
 const FIRST_VERSION_WITH_SOFTWARE = 3
@@ -29,15 +29,14 @@ export function apiVersions(served: () => readonly ServedApi[]): Handler<typeof 
       checkSoftware('clientSoftwareVersion', request.clientSoftwareVersion)
     }
     context.session.library = `${request.clientSoftwareName} ${request.clientSoftwareVersion}`.trim()
-    const { epoch, features } = finalizedFeatures(context.metadata.image)
     return {
       errorCode: 0,
       apiKeys: served().map(({ key, minVersion, maxVersion }) => ({ apiKey: key, minVersion, maxVersion })),
       supportedFeatures: SUPPORTED_FEATURES.filter(
         ({ minVersion }) => minVersion > 0 || context.apiVersion >= FIRST_VERSION_WITH_LEVEL_0,
       ),
-      finalizedFeaturesEpoch: epoch,
-      finalizedFeatures: features,
+      finalizedFeaturesEpoch: FEATURES_EPOCH,
+      finalizedFeatures: FINALIZED_FEATURES,
       // Some clients cannot skip a tagged field that they do not know.
       ...(request.clientSoftwareName === 'brokerkit' && {
         checksLogEnd: true,

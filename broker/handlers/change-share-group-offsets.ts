@@ -7,7 +7,6 @@ import type { TopicImage } from '../metadata/image.ts'
 import { namedUser } from '../security/access.ts'
 import type { Handler, RequestContext } from './context.ts'
 import { type Audit, changes } from './support/audit-summaries.ts'
-import { mustOfferShareGroups } from './support/features.ts'
 import { answerEach } from './support/long-lists.ts'
 import { demand, refusal } from './support/rights.ts'
 
@@ -21,7 +20,6 @@ export const alterShareGroupOffsets: Handler<typeof AlterShareGroupOffsets> = as
   context,
 ) => {
   demand(context, 'read', 'Group', groupId)
-  mustOfferShareGroups(context.metadata.image)
   const offsets = new Map<string, { topicId: string; partition: number; startOffset: number }>()
   const responses = await answerEach(context, topics, ({ topicName, partitions }) => {
     const topic = readable(topicName, context)

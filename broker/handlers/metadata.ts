@@ -175,7 +175,7 @@ function describeById(topicId: string, request: Request, context: RequestContext
   return describeTopic(topic, request, context)
 }
 
-/** The mark shows the canary that this broker keeps its topic out of lists. */
+/** The consoles of release 0.6 keep the canary's topic only while it has this mark. */
 function isInternal(name: string): boolean {
   return name === CANARY_TOPIC || isInternalTopic(name)
 }

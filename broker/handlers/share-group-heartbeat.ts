@@ -5,7 +5,6 @@ import type { RequestOf } from '../../common/protocol/schema.ts'
 import { JOIN_EPOCH, LEAVE_EPOCH } from '../coordinator/groups/share/share-group.ts'
 import { namedUser } from '../security/access.ts'
 import type { ErrorResponse, Handler } from './context.ts'
-import { mustOfferShareGroups } from './support/features.ts'
 import { demand } from './support/rights.ts'
 import { checkMemberId } from './support/share-request.ts'
 
@@ -17,7 +16,6 @@ export const shareGroupHeartbeat: Handler<typeof ShareGroupHeartbeat> = async (r
   demand(context, 'read', 'Group', groupId)
   topicNames?.forEach((topic) => demand(context, 'describe', 'Topic', topic))
   check(request)
-  if (memberEpoch === JOIN_EPOCH) mustOfferShareGroups(context.metadata.image)
   const { assignment, ...reply } = await (
     await context.groups.sharesOf(groupId)
   ).heartbeat(groupId, {

@@ -7,15 +7,14 @@ import type { UpdateFeatures } from '../../common/protocol/apis/update-features.
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { RequestOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
-import { FINALIZED_FEATURES, mustOfferShareGroups } from './support/features.ts'
+import { FINALIZED_FEATURES } from './support/features.ts'
 
 /** Upgrade, safe downgrade, unsafe downgrade. */
 const UPGRADE_TYPES = [1, 2, 3]
 
 type FeatureUpdate = RequestOf<typeof UpdateFeatures>['featureUpdates'][number]
 
-export const updateFeatures: Handler<typeof UpdateFeatures> = ({ featureUpdates }, { metadata }) => {
-  if (featureUpdates.some(({ feature }) => feature === 'share.version')) mustOfferShareGroups(metadata.image)
+export const updateFeatures: Handler<typeof UpdateFeatures> = ({ featureUpdates }) => {
   for (const update of featureUpdates) checkChangesNothing(update)
   return {
     throttleTimeMs: 0,

@@ -44,7 +44,7 @@ export async function drainLeaders(
 ): Promise<ReadonlyMap<Decision, string>> {
   const moves = decisions.filter(({ expected, next }) => {
     const leader = image.brokers.get(expected.leader)
-    return next.leader !== expected.leader && leader?.canDrain === true && isCurrent(leader, expected)
+    return next.leader !== expected.leader && leader !== undefined && isCurrent(leader, expected)
   })
   const waiting = new Map<Decision, string>()
   const byLeader = Map.groupBy(moves, ({ expected }) => expected.leader)

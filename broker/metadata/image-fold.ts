@@ -433,9 +433,6 @@ function brokerImage(
     completeSince: completeSince ?? epoch,
     ...(logEnds !== undefined && { logEnds }),
     ...(value.stalled && { stalled: true }),
-    ...(value.canDrain && { canDrain: true }),
-    ...(value.hasShareGroups && { hasShareGroups: true }),
-    ...(value.hasTopicKeys && { hasTopicKeys: true }),
     ...(value.missingKeys && { missingKeys: value.missingKeys }),
     revision: unreadable.modRevision,
   }

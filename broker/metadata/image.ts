@@ -66,12 +66,6 @@ export interface BrokerRegistration {
    * vouch for its logs.
    */
   readonly logEnds?: LogEnds
-  /** Absent if the broker's release does not know `encryption.key`. */
-  readonly hasTopicKeys?: true
-  /** Present if the broker's release serves share groups. */
-  readonly hasShareGroups?: true
-  /** Absent if the broker's release does not know the request DrainLeaders. */
-  readonly canDrain?: true
   /** The master keys that the broker needs for its replicas and cannot use. Absent if there are none. */
   readonly missingKeys?: readonly MissingKey[]
   /** Revision at which the key was last written. */

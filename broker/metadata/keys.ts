@@ -3,7 +3,7 @@
  * the others mean what Kafka's users expect.
  *
  * Fields that znodes do not have: `node`, `shutting_down`, `short_of_space`, `stalled`, `offline_replicas`, `missing_replicas`,
- * `incomplete_replicas`, `complete_since`, `log_ends`, `topic_keys`, `can_drain` and `missing_keys` of a broker; `isr_revision` and `eligible` of a
+ * `incomplete_replicas`, `complete_since`, `log_ends`, `topic_keys`, `can_drain`, `share_groups` and `missing_keys` of a broker; `isr_revision` and `eligible` of a
  * partition's state.
  */
 import type { AclResource } from '../../common/protocol/acl-codes.ts'
@@ -122,9 +122,6 @@ export interface BrokerValue extends Pick<
   | 'missingReplicas'
   | 'incompleteReplicas'
   | 'logEnds'
-  | 'hasTopicKeys'
-  | 'canDrain'
-  | 'hasShareGroups'
   | 'missingKeys'
 > {
   /** undefined: since this registration. */
@@ -159,9 +156,10 @@ export function encodeBroker(broker: BrokerValue): string {
     }),
     ...(completeSince === undefined ? {} : { complete_since: completeSince }),
     ...(logEnds === undefined || logEnds.size === 0 ? {} : { log_ends: encodeLogEnds(logEnds) }),
-    ...(broker.canDrain && { can_drain: true }),
-    ...(broker.hasShareGroups && { share_groups: true }),
-    ...(broker.hasTopicKeys && { topic_keys: true }),
+    // Release 0.6 uses these features only with brokers that say so.
+    can_drain: true,
+    share_groups: true,
+    topic_keys: true,
     ...(broker.missingKeys?.length ? { missing_keys: broker.missingKeys } : {}),
   })
 }
@@ -183,9 +181,6 @@ export function decodeBroker(text: string): BrokerValue {
     }),
     completeSince: typeof value['complete_since'] === 'number' ? value['complete_since'] : undefined,
     ...(value['log_ends'] === undefined ? {} : { logEnds: decodeLogEnds(value['log_ends']) }),
-    ...(value['can_drain'] === true && { canDrain: true }),
-    ...(value['share_groups'] === true && { hasShareGroups: true }),
-    ...(value['topic_keys'] === true && { hasTopicKeys: true }),
     ...(value['missing_keys'] !== undefined && { missingKeys: decodeMissingKeys(value['missing_keys']) }),
     timestampMs: Number(value['timestamp']),
   }

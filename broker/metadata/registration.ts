@@ -33,8 +33,6 @@ export interface BrokerIdentity {
   /** As known at the first registration. undefined: since that registration. */
   readonly completeSince?: number | undefined
   readonly logEnds?: LogEnds
-  /** The broker serves DrainLeaders. */
-  readonly canDrain?: true
 }
 
 export interface RegistrationOptions {
@@ -348,8 +346,6 @@ export class Registration {
       incompleteReplicas: this.#incompleteReplicas,
       completeSince: this.#completeSince,
       logEnds: this.#logEnds,
-      hasTopicKeys: true,
-      hasShareGroups: true,
       missingKeys: this.#missingKeys,
       timestampMs: clock.now(),
     })

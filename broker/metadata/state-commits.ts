@@ -135,12 +135,9 @@ function isAfterPowerCut({ brokers }: MetadataImage): boolean {
   return brokers.values().some(({ logEnds }) => logEnds !== undefined)
 }
 
-/**
- * One node will have the only log that counts, so its leader must flush that log first (leadership.ts). A leader of a
- * release without topic keys may not know eligible replicas, and would acknowledge records that they lack.
- */
+/** One node will have the only log that counts, so its leader must flush that log first (leadership.ts). */
 function leadsAlone({ leader, isr }: PartitionState, { brokers }: MetadataImage): boolean {
-  return countNodes(isr, brokers) === 1 && brokers.get(leader)?.hasTopicKeys === true
+  return countNodes(isr, brokers) === 1 && brokers.has(leader)
 }
 
 /** Whether `now` still has everything that `change`, decided on `image`, depends on. */

@@ -64,7 +64,7 @@ export class TopicCreator {
   }
 
   /** Creates a topic with the broker's defaults in the background. Clients see the result in the metadata. */
-  createAutomatically(name: string, onCreated?: () => void): void {
+  createAutomatically(name: string, onCreated: () => void): void {
     if (this.#pending.has(name) || this.#pending.size >= MAX_AUTOMATIC) return
     this.#pending.add(name)
     void this.#automatic

@@ -21,8 +21,8 @@ export const LOST = '.lost'
 export type SegmentState = '' | typeof CLEANED | typeof SWAP
 
 /**
- * The name of a segment's checksum file. Apache Kafka and releases before 0.5 do not update that file. But they remove
- * every `.deleted` file when they open a log, so it cannot become outdated during a rollback. The name does not begin
+ * The name of a segment's checksum file. Apache Kafka does not update that file, nor did releases before 0.5. But they remove
+ * every `.deleted` file when they open a log, so they leave no outdated one. The name does not begin
  * with the offset, so the file survives `rm OFFSET.*` and shows what is missing.
  */
 export function checksumsName(baseOffset: number, state: SegmentState = ''): string {

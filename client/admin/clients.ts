@@ -31,7 +31,7 @@ export async function describeClients(
       if (!(error instanceof KafkaError) || error.error.endsWith('AUTHORIZATION_FAILED')) throw error
       gaps.push(
         error.error === 'UNSUPPORTED_VERSION'
-          ? `Broker ${broker} cannot list its clients. That needs a release of brokerkit after 0.5.0.`
+          ? `Broker ${broker} cannot list its clients. Only the brokers of brokerkit can.`
           : `The clients of broker ${broker} are missing: ${error.text}`,
       )
       return []

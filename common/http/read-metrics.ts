@@ -25,7 +25,7 @@ export function readMetrics(url: string): Promise<string> {
   return url.startsWith('unix:') ? askSocket(url, '/metrics') : ask(url)
 }
 
-/** `urls` are the sockets of the metrics. Leaves out the brokers that do not answer, and brokers of earlier releases. */
+/** `urls` are the sockets of the metrics. Leaves out the brokers that do not answer. */
 export async function readSymptoms(urls: readonly string[]): Promise<Symptoms[]> {
   const texts = await readAllMetrics(urls, (url) => askSocket(url, SYMPTOMS_PATH))
   return texts.map((text) => JSON.parse(text) as Symptoms)

@@ -33,7 +33,7 @@ const GZIP = CODECS.indexOf('gzip')
 /** A sealed batch is larger than the open one by this many bytes. */
 export const SEAL_BYTES = RECORDS - BATCH_HEADER_BYTES + TAG_BYTES
 
-/** `batch` must hold all its bytes. The attribute alone is not enough, because earlier releases let clients set it. */
+/** `batch` must hold all its bytes. The attribute alone is not enough, because earlier releases stored batches in which a client had set it. */
 export function isSealed(batch: BatchView): boolean {
   return (
     (batch.attributes & (SEALED | CODEC_MASK)) === (SEALED | GZIP) &&

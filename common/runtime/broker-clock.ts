@@ -26,7 +26,7 @@ export const DOUBTED_FOR_MS = 3 * 24 * 3_600_000
 /** A busy broker hears the time thousands of times a second. It notes the time of a node only if it differs by this much. */
 const NOTED_EVERY_MS = 1000
 
-/** In messages without a time: from older releases, or with an error. */
+/** In messages without a time, such as those with an error. */
 const UNTOLD = -1
 /** Sent by new brokers. A broker that doubts its clock sends the time that is certain, as a negative number. */
 const NEW = 0

@@ -1,4 +1,4 @@
-/** What a broker reports of its clients' troubles and of its heap. Other releases read this, so fields may only be added. */
+/** What a broker reports of its clients' troubles and of its heap. Other releases read this, and `doctor` asks any release, so only optional fields may be added. */
 import type { RequestPhase } from './metrics.ts'
 import type { RecentError } from './recent-errors.ts'
 import type { StateReport } from './state-kinds.ts'
@@ -135,7 +135,6 @@ export interface LoadCounters {
 }
 
 export interface Symptoms {
-  /** Missing up to release 0.5. */
   readonly load?: LoadCounters
   readonly broker: number
   readonly uptimeMs: number

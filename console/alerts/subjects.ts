@@ -18,7 +18,7 @@ export function subjectsOf(
   findings: readonly Finding[],
   settings: AlertSettings,
   isOpen: (key: string) => boolean,
-  sharing: (key: string) => ReadonlySet<string> | undefined = () => undefined,
+  sharing: (key: string) => ReadonlySet<string> | undefined,
 ): Map<string, Finding[]> {
   const watched = findings
     .filter((finding) => finding.severity !== 'notice' && isWatched(finding, settings))

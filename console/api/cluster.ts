@@ -212,7 +212,7 @@ export interface History {
 /** The last `spanMs`, seven days at most, in 720 points at most. */
 export const getHistory = call<{ series: readonly Series[]; spanMs: number }, History>('history.get', 'view')
 
-/** The version of brokerkit that the brokers of each host run, by node id. Brokers before 0.5 report none. */
+/** The version of brokerkit that the brokers of each host run, by node id. */
 export const getVersions = call<NoInput, Readonly<Record<number, string | undefined>>>(
   'cluster.versions',
   'view',

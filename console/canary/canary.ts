@@ -1,5 +1,5 @@
 /** The canary: it visits some brokers again and again (docs/design/symptoms.md). */
-import { Cluster } from '../../client/cluster.ts'
+import { Cluster, type TopicMetadata } from '../../client/cluster.ts'
 import { CANARY_CLIENT, CANARY_TOPIC } from '../../common/canary.ts'
 import type { CanaryReport } from '../../diagnosis/canary-problems.ts'
 import type { Changing, Context } from '../parts.ts'
@@ -18,7 +18,6 @@ const REMAKE_MS = 5 * 60_000
 /** A new topic has no leaders for a moment. */
 const UNFIT_ROUNDS = 3
 const ROUND_MS = 3 * TIMEOUT_MS
-const STOP_MS = 2_000
 
 export class Canary {
   /** By broker and step, since the start. */
@@ -83,12 +82,8 @@ export class Canary {
     await Promise.all(visits)
   }
 
-  /** A rollback restarts the consoles after the brokers. This is then the last chance to remove the topic. */
-  async stop(): Promise<void> {
+  stop(): void {
     this.#isOver = true
-    const timer = setTimeout(() => this.#control.close(), STOP_MS)
-    if (this.#listed.length > 0) await this.#withdrawIfUnwanted(this.#control).catch(() => {})
-    clearTimeout(timer)
     for (const cluster of [this.#control, ...this.#visiting]) cluster.close()
   }
 
@@ -106,9 +101,9 @@ export class Canary {
   }
 
   async #keepTopic(): Promise<void> {
-    if (await this.#withdrawIfUnwanted(this.#control)) return
     const { settings, clock } = this.#context
-    const topic = this.#control.topic(CANARY_TOPIC)!
+    const topic = (await this.#control.refresh([CANARY_TOPIC])).topics[0]!
+    if (settings.canary === false) return this.#withdraw(topic)
     const nodes = settings.nodes
       .toSorted((a, b) => a.id - b.id)
       .map(({ brokers }) => brokers.map(({ id }) => id))
@@ -124,18 +119,16 @@ export class Canary {
     }
   }
 
-  /** Removes the topic and the groups if the canary is off, or if a broker shows them to users. Returns whether that is so. */
-  async #withdrawIfUnwanted(cluster: Cluster): Promise<boolean> {
-    const topic = (await cluster.refresh([CANARY_TOPIC])).topics[0]!
-    if (topic.isInternal && this.#context.settings.canary !== false) return false
-    if (topic.partitions.length === 0) return true
+  /** Removes the topic and the groups. */
+  async #withdraw(topic: TopicMetadata): Promise<void> {
+    if (topic.partitions.length === 0) return
+    const cluster = this.#control
     await deleteTopic(cluster, topic)
     await Promise.allSettled(
       cluster.brokers.map((broker) =>
         cluster.connection(broker).request(DeleteGroups, { groupsNames: GROUPS }),
       ),
     )
-    return true
   }
 
   /** The first group creates __consumer_offsets, and fixes its partitions and replicas. That is left to the users' groups. */

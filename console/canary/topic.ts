@@ -21,7 +21,7 @@ const CONFIGS = {
 }
 const DELETE_TIMEOUT_MS = 5_000
 
-/** A topic that does not exist has no partitions. It is marked as internal if this broker hides it. */
+/** A topic that does not exist has no partitions. */
 export async function askTopic(connection: Connection): Promise<{ brokers: Broker[]; topic: TopicMetadata }> {
   const { brokers, topics } = await connection.request(Metadata, {
     topics: [{ name: CANARY_TOPIC }],
@@ -42,10 +42,7 @@ export function fits({ partitions }: TopicMetadata, nodes: readonly (readonly nu
   )
 }
 
-/** Does nothing while a broker of an earlier release would show the topic to users. */
 export async function createTopic(cluster: Cluster, nodes: readonly (readonly number[])[]): Promise<void> {
-  const answers = await Promise.all(nodes.flat().map(async (id) => askTopic(await cluster.broker(id))))
-  if (!answers.every(({ topic }) => topic.isInternal)) return
   const wanted = { name: CANARY_TOPIC, assignment: oneLeaderEach(nodes), configs: CONFIGS }
   const { error } = (await createTopics(cluster, [wanted]))[0]!
   if (error !== undefined && error.error !== 'TOPIC_ALREADY_EXISTS') throw error

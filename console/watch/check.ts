@@ -37,7 +37,7 @@ export class Checks {
     neighbours: Neighbours,
     checks: readonly Check[],
     onLook: () => void,
-    stopping?: AbortSignal,
+    stopping: AbortSignal,
   ) {
     this.#context = context
     this.#checks = checks

@@ -169,8 +169,8 @@ export class ClientWatch implements Check {
     return canaryMetrics(this.#canary)
   }
 
-  stop(): Promise<void> {
-    return this.#canary.stop()
+  async stop(): Promise<void> {
+    this.#canary.stop()
   }
 }
 

@@ -40,16 +40,17 @@ export type Habit = readonly [usualMs: number, topics: readonly string[], ofTopi
 interface Learned extends Rhythm {
   /** Without the records that are deleted and still wait. */
   loss: Loss | null
-  /** Release 0.4 has this in place of `hadMember`, and needs it after a rollback. */
-  hadMembers?: true
   /** Only of a share group: the broker's counters at the last look, and the records that it has lately discarded. */
   counts?: readonly Counts[]
   discards?: Loss | null
 }
 
-/** Release 0.4 has stored no `inTopics`. The group has had all partitions of its `wholeTopics`. */
+/**
+ * The group has had all partitions of its `wholeTopics`. Release 0.4 has stored `isStill` and `hadMembers` for the whole group,
+ * in place of `inTopics`.
+ */
 export type StoredTrack = readonly [
-  Learned & { isStill: boolean; isLate: boolean; wholeTopics?: readonly string[] },
+  Learned & { isLate: boolean; wholeTopics?: readonly string[]; isStill?: boolean; hadMembers?: true },
   topics: readonly string[],
   readonly StoredMark[],
   inTopics?: readonly StoredTopic[],
@@ -78,11 +79,11 @@ export class Track {
   #queue: GroupSnapshot['offsets'] | undefined
 
   constructor([stored, topics, marks, inTopics]: StoredTrack, lookedMs: number) {
-    const { isStill, isLate, wholeTopics = [], ...known } = stored
+    const { isLate, wholeTopics = [], isStill = false, hadMembers: hadMember, ...known } = stored
     this.#learned = { ...known, pauses: [...known.pauses] }
     this.#state = isLate ? 'late' : 'ok'
     this.lookedMs = lookedMs
-    const { usualMs, committedMs, hadMembers: hadMember } = known
+    const { usualMs, committedMs } = known
     for (const [at, name] of topics.entries())
       this.#in(name, inTopics?.[at] ?? { usualMs, committedMs, isStill, hadMember }).on('activity')
     for (const name of wholeTopics) this.#in(name).hadAllPartitions = true
@@ -91,7 +92,7 @@ export class Track {
 
   /** A group that `isNew` has just committed, and its counters began at 0. */
   static first({ offsets, isQueue }: GroupSnapshot, isNew: boolean, nowMs: number): Track {
-    const known = { pauses: [], usualMs: 0, committedMs: nowMs, loss: null, isStill: false, isLate: false }
+    const known = { pauses: [], usualMs: 0, committedMs: nowMs, loss: null, isLate: false }
     const topics = isNew ? offsets.map(({ topic }) => topic) : []
     return new Track([{ ...known, ...(isNew && isQueue && { counts: [] }) }, topics, []], nowMs)
   }
@@ -100,7 +101,6 @@ export class Track {
     const inTopics = this.#watched.map((one) => one.stored())
     const known = {
       ...this.#learned,
-      isStill: inTopics.some(({ isStill }) => isStill),
       isLate: this.#state === 'late',
       wholeTopics: namesOf(this.#all.filter(({ hadAllPartitions }) => hadAllPartitions)),
     }
@@ -199,10 +199,7 @@ export class Track {
   }
 
   #followMembers({ members }: GroupSnapshot, nowMs: number): void {
-    if (members.length > 0) {
-      this.#memberMs = nowMs
-      this.#learned.hadMembers = true
-    }
+    if (members.length > 0) this.#memberMs = nowMs
     if (members.some(({ id }) => !this.#memberIds.has(id))) {
       this.#memberIds = new Set(members.map(({ id }) => id))
       this.#joinsMs = [...this.#joinsMs, nowMs].slice(-MAX_JOINS)

@@ -14,7 +14,7 @@ import { behindMs, isExcepted } from '../alerts/rules.ts'
 import type { Context, Neighbours } from '../parts.ts'
 import type { GroupSnapshot, ClusterSnapshot } from '../snapshot/snapshot.ts'
 import { Track, type Habit, type Limits } from './group-track.ts'
-import { NO_MEMORY, type Memory } from './memory.ts'
+import type { Memory } from './memory.ts'
 import { RecreatedTopics } from './recreated-topics.ts'
 
 /** Further groups with the same problem share one finding. */
@@ -43,13 +43,12 @@ export class GroupWatch {
 
   constructor(
     context: Pick<Context, 'settings' | 'kafka' | 'clock'>,
-    memory: Memory = NO_MEMORY,
-    neighbours?: Neighbours,
+    memory: Memory,
+    neighbours: Neighbours,
   ) {
     this.#context = context
-    const shared = neighbours?.share('habits', () => this.#habits)
-    this.#heardHabits = () =>
-      neighbours?.answering().flatMap((node) => shared!().get(node)?.value ?? []) ?? []
+    const shared = neighbours.share('habits', () => this.#habits)
+    this.#heardHabits = () => neighbours.answering().flatMap((node) => shared().get(node)?.value ?? [])
     memory.keep(
       'groups',
       () => ({

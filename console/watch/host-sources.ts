@@ -17,7 +17,6 @@ export interface HostSources {
   lastStall(url: string): Promise<{ readonly directory: string; readonly atMs: number }>
   latestChange?(): Promise<string>
   hostReport?(): Promise<HostReport>
-  isProvisioning?(): Promise<boolean>
   /** The clock of systemd's monotonic timestamps. */
   monotonicMs(): number
 }
@@ -53,7 +52,6 @@ export const thisHost: HostSources = {
   },
   latestChange: () => readFile(LATEST_CHANGE_FILE, 'utf8'),
   hostReport: async () => JSON.parse(await readFile(HOST_REPORT_FILE, 'utf8')) as HostReport,
-  isProvisioning,
   monotonicMs: () => Number(process.hrtime.bigint() / 1_000_000n),
 }
 

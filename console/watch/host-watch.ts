@@ -58,9 +58,8 @@ export class HostWatch implements Check {
       return (findings ?? []).filter(({ kind }) => kind in KNOWN_PROBLEMS).map((one) => problemOf(one, scene))
     })
     const software = scene.nodes.flatMap((node) => {
-      const state = this.#stateOf(node)
-      if (state === undefined && node.report?.units) return { id: node.id, release: 'a release before 0.5' }
-      return state?.report && !state.report.isChanging ? { id: node.id, ...state.report.software } : []
+      const report = this.#stateOf(node)?.report
+      return report && !report.isChanging ? { id: node.id, ...report.software } : []
     })
     // For `doctor`, patches are notices, so that scripts do not fail. A notice would get no alert.
     return [
@@ -106,9 +105,7 @@ export class HostWatch implements Check {
     const { clock } = this.#context
     const report = await this.#sources.hostReport?.().catch(() => undefined)
     const { atMs = this.#lastAtMs } = report ?? {}
-    // A rollback takes the timer's program away before it replaces this console.
-    if (atMs !== this.#lastAtMs || (await this.#sources.isProvisioning?.()))
-      this.#waitingSinceMs = clock.monotonicMs()
+    if (atMs !== this.#lastAtMs) this.#waitingSinceMs = clock.monotonicMs()
     this.#lastAtMs = atMs
     const isOverdue = clock.monotonicMs() - this.#waitingSinceMs >= OVERDUE_MS
     const isRecent = !isOverdue && clock.now() - (atMs ?? 0) < OVERDUE_MS

@@ -4,7 +4,6 @@ import type { MirrorStatus } from '../../common/mirror.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { mirrorProblems, mirrorStatusIn } from '../../diagnosis/mirror-problems.ts'
-import type { Place } from '../../diagnosis/places.ts'
 import { getMirror } from '../api/mirror.ts'
 import { fields, handler, Refusal, type Sight } from '../http/handler.ts'
 import type { Neighbours } from '../parts.ts'
@@ -34,8 +33,7 @@ export class MirrorWatch implements Check {
   #silentSinceMs = Infinity
   #found: readonly Problem[] = []
 
-  /** Released callers pass a place. `findingsOf` adds its folder to the advice. */
-  constructor(statusUrl: string, _place: Place, neighbours: Neighbours, read = readMetrics) {
+  constructor(statusUrl: string, neighbours: Neighbours, read = readMetrics) {
     let own: readonly Problem[] | null = null
     const shared = neighbours.share('mirror', () => own)
     this.#known = () =>

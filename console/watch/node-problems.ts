@@ -41,7 +41,7 @@ const QUORUM_SILENT_MS = 5_000
 const MANY_RESTARTS = 3
 const MAX_REASON_CHARS = 200
 
-export function clusterProblems(scene: Scene, target?: ToolTarget): Problem[] {
+export function clusterProblems(scene: Scene, target: ToolTarget): Problem[] {
   const { place, snapshot, nodes } = scene
   const hasMajority = place.kind !== 'hosts' || hasQuorumMajority(scene)
   const listed = nodes.flatMap(({ brokers }) => brokers.flatMap(({ id, isListed }) => (isListed ? [id] : [])))

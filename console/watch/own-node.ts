@@ -6,7 +6,7 @@ import { samplesOf, versionIn } from '../../diagnosis/samples.ts'
 import { unreadableIn } from '../../diagnosis/schema-problems.ts'
 import type { OwnNode } from '../settings.ts'
 import type { HostSources } from './host-sources.ts'
-import { NO_MEMORY, type Memory } from './memory.ts'
+import type { Memory } from './memory.ts'
 import type { Readiness } from '../../diagnosis/readiness.ts'
 
 /** Consoles of different releases read this, so a field may be added, but not changed. What is missing is not known. */
@@ -72,7 +72,7 @@ export class OwnNodeWatch {
   #isBooting = true
   #known: Omit<NodeReport, 'nowMs' | 'uncleanAgoMs'> = {}
 
-  constructor(self: OwnNode, sources: HostSources, clock: Clock, memory: Memory = NO_MEMORY) {
+  constructor(self: OwnNode, sources: HostSources, clock: Clock, memory: Memory) {
     this.#self = self
     this.#sources = sources
     this.#clock = clock

@@ -4,7 +4,7 @@ import type { Problem } from '../../diagnosis/known-problems.ts'
 import { listed, replicaProblems, type PartitionFacts } from '../../diagnosis/partition-problems.ts'
 import { counted, namesOf } from '../../diagnosis/words.ts'
 import type { PartitionSnapshot, ClusterSnapshot, TopicSnapshot } from '../snapshot/snapshot.ts'
-import { NO_MEMORY, type Memory } from './memory.ts'
+import type { Memory } from './memory.ts'
 import { isCurrent, type Scene } from './node-problems.ts'
 
 const CHANGED_MS = 60_000
@@ -50,7 +50,7 @@ export class PartitionWatch {
   /** Its time is that of the wall clock. */
   #unclean: { readonly elections: readonly Election[]; readonly atMs: number } | undefined
 
-  constructor(memory: Memory = NO_MEMORY) {
+  constructor(memory: Memory) {
     memory.keep(
       'unclean',
       () => this.#unclean,

@@ -59,7 +59,7 @@ export function startWatch(
   const reports = new NodeReports(context, neighbours, own)
   const groups = new GroupWatch(context, memory, neighbours)
   const connect = settings.connect && new ConnectWatch(context, settings.connect, neighbours)
-  const mirror = settings.mirror && new MirrorWatch(settings.mirror.statusUrl, place, neighbours)
+  const mirror = settings.mirror && new MirrorWatch(settings.mirror.statusUrl, neighbours)
   const bucket = new BucketWatch(settings.nodes, sources)
   const hosts = own && sources.hostReport && new HostWatch(context, sources, neighbours)
   const list: readonly (Check | undefined)[] = [

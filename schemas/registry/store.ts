@@ -213,7 +213,7 @@ export class Store {
     if (!(await leader.checksLogEnd()))
       throw new Refusal(
         'notPermitted',
-        `The registry is read-only, because the broker that leads ${this.#options.topic} cannot check where its log ends. Upgrade all brokers to this release of brokerkit.`,
+        `The registry is read-only, because the broker that leads ${this.#options.topic} cannot check where its log ends. Only the brokers of brokerkit can.`,
       )
     if (!hasForeignRecords || performance.now() - this.#aloneAtMs < OTHERS_CHECK_MS) return
     const { describeGroup } = await import('../../client/admin/groups.ts')

@@ -1,4 +1,4 @@
-/** An application that comes straight from release 0.3 or 0.4 keeps the way in which that release orders records. */
+/** Reads stored offsets. An application that comes straight from release 0.3 or 0.4 keeps the way in which that release orders records. */
 import type { GroupOffset } from '../../client/api.ts'
 import { decodeMetadata, formatMark, shapeMark, STEPS } from '../tasks/offset-metadata.ts'
 import type { Topology } from '../topology/plan.ts'
@@ -6,7 +6,7 @@ import type { Settings } from './settings.ts'
 
 /** Each task of such an application commits its mark. */
 const FORMER_DEFAULT = '@0.3'
-export const FORMER_ORDER = '@0.4'
+const FORMER_ORDER = '@0.4'
 
 /** In 0.3, the default of max.task.idle.ms was 0. */
 export function withFormerDefault(
@@ -29,7 +29,7 @@ export function withFormerDefault(
 }
 
 /**
- * In 0.4, a table's aggregation behind a loop waits for watermarks. A process that shares a group with 0.4 must do the same:
+ * In 0.4, a table's aggregation behind a loop waits for watermarks. Release 0.6 keeps that, and so must a process that shares its group:
  * records without stamps would overtake earlier changes of their rows.
  */
 export function withFormerOrder(settings: Settings, topology: Topology, offsets: readonly GroupOffset[]) {

@@ -43,8 +43,8 @@ export class RunningTask {
   awaitsLoad: Choice['awaitsLoad']
   readonly #consumer: Consumer
   readonly #paused: Set<Input>
-  readonly #history: StoreHistory | undefined
-  readonly #historyMarks: ReadonlyMap<string, HistoryMarks | undefined>
+  readonly #history: StoreHistory
+  readonly #historyMarks: ReadonlyMap<string, HistoryMarks>
   readonly #sorters = new Map<Input, Sorter>()
   readonly #waitingRows = new Map<Input, WaitingRows>()
   /** The joined tables that take turns. */
@@ -67,14 +67,14 @@ export class RunningTask {
     task: Task,
     consumer: Consumer,
     maxIdleMs: number,
-    room?: SpoolRoom,
-    starts: readonly PartitionOffset[] = [],
-    history?: StoreHistory,
+    room: SpoolRoom,
+    starts: readonly PartitionOffset[],
+    history: StoreHistory,
     captured: readonly CapturedInput[] = [],
   ) {
     this.captured = captured
     this.#history = history
-    this.#historyMarks = new Map(starts.map((start) => [start.topic, history?.marksFrom(start)]))
+    this.#historyMarks = new Map(starts.map((start) => [start.topic, history.marksFrom(start)]))
     this.task = task
     this.committed = starts
     this.#consumer = consumer
@@ -85,7 +85,7 @@ export class RunningTask {
       for (const [name, value] of marks)
         if (name === TURN) this.#latestTurnMs = Math.max(this.#latestTurnMs, value)
       if (input.isRepartition && (sorts || Sorter.isNeeded(marks)))
-        this.#sorters.set(input, new Sorter(room!, sorts, offset, marks))
+        this.#sorters.set(input, new Sorter(room, sorts, offset, marks))
       if (input.order?.joinedStores.length || WaitingRows.isNeeded(marks))
         this.#waitingRows.set(input, new WaitingRows(offset, marks))
     }
@@ -250,7 +250,7 @@ export class RunningTask {
       const full = this.task.metadataOf(input, [...needed, ...history])
       // A task whose other marks just fit must still be able to commit.
       const fits = full.length <= MAX_METADATA_CHARS
-      if (!fits) this.#history?.reportNoRoom(input.topic)
+      if (!fits) this.#history.reportNoRoom(input.topic)
       const metadata = fits ? full : this.task.metadataOf(input, needed)
       return { topic: input.topic, partition: input.partition, offset, metadata }
     })

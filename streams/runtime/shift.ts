@@ -12,7 +12,6 @@ import {
   listOffsets,
   type PartitionOffset,
 } from '../../client/api.ts'
-import { FORMER_ORDER } from './former-default.ts'
 import { nameOf } from './restorer.ts'
 import type { StreamsContext } from './context.ts'
 import { TaskSet } from './task-set.ts'
@@ -118,16 +117,6 @@ export class Shift {
     }
     if (performance.now() >= this.#purgeAtMs) this.#purge(offsets)
     this.#commitAtMs = performance.now() + this.#around.settings.commitIntervalMs
-  }
-
-  /** The commit before tasks leave. Their next owner may have release 0.4, which would ignore deferred work. */
-  async handOver({ withFiles = false } = {}): Promise<void> {
-    await this.commit({ withFiles })
-    if (!this.#around.settings.formerMarks.includes(FORMER_ORDER)) return
-    while (this.tasks.running.some(({ task }) => task.hasDeferred)) {
-      for (const { task } of this.tasks.running) task.runDeferred()
-      await this.commit()
-    }
   }
 
   #waitMs(): number {

@@ -28,7 +28,7 @@ export class Sorter {
   constructor(room: SpoolRoom, sorts: boolean, offset: number, marks: OffsetMetadata['marks']) {
     this.#room = room
     this.#sorts = sorts
-    // Java and earlier releases carry a mark on to later offsets.
+    // Java carries a mark on to later offsets, and so did releases before 0.5.
     const [name] = marks.find(([one, value]) => one.startsWith(DONE) && value === offset) ?? []
     this.#doneBefore =
       name

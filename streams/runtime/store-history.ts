@@ -4,7 +4,7 @@
  *   a hash of the changelog's name and id (5 characters) | the fingerprint of the store's steps, or MISSED (4 characters)
  *
  * A topology without a listed store keeps its entry, and makes it MISSED with the first record. After an accepted change, the
- * entry also has the former fingerprint, for a rollback. Such entries have their own mark, which 0.5.0 ignores, so it runs both topologies too.
+ * entry also has the former fingerprint, for a rollback. Such entries have their own mark.
  * The value of each mark is the offset, because Java carries marks on to later offsets.
  */
 import type { GroupOffset, PartitionOffset } from '../../client/api.ts'
@@ -46,7 +46,7 @@ export class StoreHistory {
     { subtopologies }: Topology,
     settings: Settings,
     topicIds: ReadonlyMap<string, string>,
-    keepsState = () => true,
+    keepsState: () => boolean,
   ) {
     const nameOf = (topic: TopicPlan) => topicName(settings.applicationId, topic)
     this.#settings = settings

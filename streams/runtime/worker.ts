@@ -147,11 +147,11 @@ export class Worker {
       if (performance.now() >= this.#choresAtMs) this.#doChores(shift)
       afterStep()
     }
-    await shift.handOver({ withFiles: true })
+    await shift.commit({ withFiles: true })
     this.#reportStraggler(shift)
     if (this.peers.length === 1 && shift.tasks.running.some(({ isAheadOfOffsets }) => isAheadOfOffsets))
       this.#around.settings.warn(
-        'Stopping. Some records still wait for their turn, and the next start takes them. Java and earlier releases would repeat the records after them. Before you change to these, stop the producers of its input, and run it until its lag is 0.',
+        'Stopping. Some records still wait for their turn, and the next start takes them. Java would repeat the records after them. Before you change to Java, stop the producers of its input, and run it until its lag is 0.',
       )
   }
 
@@ -186,7 +186,7 @@ export class Worker {
     const shift = this.#shift
     if (shift === undefined) return
     try {
-      await shift.handOver()
+      await shift.commit()
       shift.tasks.stop(partitions)
       then?.(shift)
       shift.wake()

@@ -16,7 +16,7 @@ export interface OffsetMetadata {
 
 const VERSION = 2
 
-/** Begins the name of the mark that lists the stores behind an input. Releases before 0.5 do not commit it. */
+/** Begins the name of the mark that lists the stores behind an input. Offsets that a release before 0.5 has stored lack it. */
 export const STEPS = '@steps:'
 /** Tells the reset tool that an input fills no store, apart from windows and timers. Its value is the offset. */
 export const NO_LASTING_STATE = '@transient'

@@ -3,7 +3,7 @@
  * other writes.
  */
 import * as present from '../../broker/metadata/keys.ts'
-import { unpackFormerRelease } from '../support/former-release.ts'
+import { LAST_RELEASE, unpackFormerRelease } from '../support/former-release.ts'
 import { logBytes } from '../support/log-bytes.ts'
 import { startCluster } from '../support/start-cluster.ts'
 import { tempFolder } from '../support/temp-folder.ts'
@@ -19,11 +19,11 @@ const ASSIGNMENT = [
 ]
 
 const former = tempFolder()('former-release')
-beforeAll(() => unpackFormerRelease(former))
+beforeAll(() => unpackFormerRelease(former, LAST_RELEASE))
 
 test.each([
-  ['the former release, then one of this', former, undefined],
-  ['this release, then one of the former', undefined, former],
+  ['the last release, then one of this', former, undefined],
+  ['this release, then one of the last', undefined, former],
 ])(
   'three brokers of %s: no record is lost while leaders change',
   async (_which, first, then) => {
@@ -74,21 +74,22 @@ test.each([
 
 test('each release reads the partition states and broker registrations of the other', async () => {
   const past = (await import(`${former}/broker/metadata/keys.ts`)) as typeof present
-  const state = { leader: 1, leaderEpoch: 2, isr: [1], isrRevision: 9 }
-  const eligible = new Map([[2, 7]])
-  expect(past.decodePartitionState(present.encodePartitionState({ ...state, eligible }, 1))).toEqual(state)
+  const state = { leader: 1, leaderEpoch: 2, isr: [1], isrRevision: 9, eligible: new Map([[2, 7]]) }
+  expect(past.decodePartitionState(present.encodePartitionState(state, 1))).toEqual(state)
   expect(present.decodePartitionState(past.encodePartitionState(state, 1))).toEqual(state)
   const broker: present.BrokerValue = {
     endpoints: [{ listener: 'PLAINTEXT', securityProtocol: 'PLAINTEXT', host: 'h', port: 9092 }],
     rack: null,
     shuttingDown: false,
+    shortOfSpace: true,
     offlineReplicas: new Map(),
     missingReplicas: new Map([['topic-id', new Set([1])]]),
+    logEnds: new Map([['topic-id', new Map([[0, { epoch: 1, offset: 5 }]])]]),
     completeSince: 5,
     timestampMs: 1,
   }
-  const logEnds = new Map([['topic-id', new Map([[0, { epoch: 1, offset: 5 }]])]])
-  const more = { logEnds, shortOfSpace: true } as const
-  expect(past.decodeBroker(present.encodeBroker({ ...broker, ...more }))).toEqual(broker)
-  expect(present.decodeBroker(past.encodeBroker(broker))).toEqual(broker)
+  // Without these, 0.6 refuses share groups and topic keys, and moves leaders without draining them.
+  const offers = { canDrain: true, hasShareGroups: true, hasTopicKeys: true }
+  expect(past.decodeBroker(present.encodeBroker(broker))).toEqual({ ...broker, ...offers })
+  expect(present.decodeBroker(past.encodeBroker({ ...broker, ...offers }))).toEqual(broker)
 })

@@ -37,7 +37,7 @@ export async function takePoint(options: TakingOptions, pauseMs: number): Promis
     Promise.all(
       brokers.map(async (id) => {
         const answer = await ask(id, { ...request, step }).catch((cause: unknown) => {
-          throw new Error(`broker ${id} does not answer, or runs an earlier release`, { cause })
+          throw new Error(`broker ${id} does not answer`, { cause })
         })
         if (answer.errorCode === 0) return answer
         throw new (step === STEPS.resume ? PauseError : Error)(`broker ${id}: ${answer.errorMessage}`)

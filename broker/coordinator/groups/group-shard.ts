@@ -196,7 +196,7 @@ export class GroupShard implements StateOwner {
     return this.#hasState(groupId) || this.#offsets.has(groupId)
   }
 
-  /** An earlier release may have given a share group's id to another group. That one counts until it is deleted. */
+  /** After a rollback, a release before 0.6 may have stored another group under a share group's id. That one counts until it is deleted. */
   #isShareGroup(groupId: string): boolean {
     return this.shares.all.has(groupId) && !this.has(groupId)
   }

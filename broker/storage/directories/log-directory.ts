@@ -60,7 +60,7 @@ export class LogDirectory {
   readonly startOffsets: Map<string, number>
   readonly highWatermarks: Map<string, number>
   readonly compactionEnds: Map<string, number>
-  /** Releases before 0.6 do not update this checkpoint, so it may be outdated after a rollback. */
+  /** Releases before 0.6 did not update this checkpoint, so a directory that went through a rollback may have an outdated one. */
   readonly noted: Map<string, { readonly topicId: string; readonly localStartOffset: number }>
   readonly #mayHaveLostWrites: boolean
   readonly #hadStartOffsets: boolean

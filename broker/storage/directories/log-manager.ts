@@ -263,7 +263,7 @@ export class LogManager {
     const noted = directory.noted.get(partitionDirectoryName(at.topic, at.partition))?.topicId
     const inSync = this.#options.topicIdIfInSync?.(at)
     const topicId = noted ?? inSync
-    // The log is set aside. After a rollback, the checkpoint may be what is wrong.
+    // The log is set aside. The checkpoint may be what is wrong, if a release before 0.6 has left it outdated.
     if (inSync !== undefined && topicId !== inSync) directory.completeness.forget()
     if (topicId === undefined) return ZERO_TOPIC_ID
     this.#logger.warn({ directory: path, topicId }, 'partition.metadata is missing, and is written again')

@@ -233,11 +233,11 @@ export function abortedTransactionsIn(
   segments: readonly Segment[],
   from: number,
   upTo: number,
-  repairs?: Pick<IndexRepairs, 'transactionsUsed'>,
+  repairs: Pick<IndexRepairs, 'transactionsUsed'>,
 ): AbortedTransaction[] {
   const found: AbortedTransaction[] = []
   for (const segment of segments.slice(indexOfSegment(segments, from))) {
-    repairs?.transactionsUsed(segment)
+    repairs.transactionsUsed(segment)
     for (const aborted of segment.abortedTransactions(from)) {
       if (aborted.firstOffset < upTo) found.push(aborted)
       if (aborted.lastStableOffset >= upTo) return found

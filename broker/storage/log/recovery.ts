@@ -237,7 +237,7 @@ export interface LogParts {
 export function beginLog(
   { segments, snapshots, epochs, tiered }: LogParts,
   checkpointed: number,
-  missingFrom = Infinity,
+  missingFrom: number,
 ): number {
   const startOffset = Math.max(
     checkpointed,

@@ -78,7 +78,7 @@ async function isAboveZero({ cluster }: Session, topic: string, timestamp: numbe
   )
 }
 
-/** Java and earlier releases do not say which inputs fill their stores, or from which offset, so all of theirs count. */
+/** The offsets that Java or an earlier release has stored do not say which inputs fill the stores, or from which offset, so all of theirs count. */
 async function feedingState(
   { cluster }: Session,
   topics: readonly string[],

@@ -31,23 +31,21 @@ const RENAMED = `
   WHERE c.oid = ANY($1) AND attnum > 0 AND NOT attisdropped
     AND (pg_identify_object_as_address('pg_class'::regclass, c.oid, attnum)).object_names <> ARRAY[nspname, relname, attname]::text[]`
 
-/** Fixes the moment, by a transaction in the session. With `states`, it reads only the rows that they still ask for. */
+/** Fixes the moment, by a transaction in the session. It reads only the rows that the `states` still ask for. */
 export async function beginSnapshot(
   session: Session,
   context: Context,
   events: Events,
-  exported?: Exported,
-  states?: TableStates,
+  exported: Exported | undefined,
+  states: TableStates,
 ): Promise<Snapshot> {
   const { settings } = context
   await session.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY')
   session.isInSnapshot = true
   if (exported) await session.query(`SET TRANSACTION SNAPSHOT ${escapeLiteral(exported.name)}`)
   const now = (await session.query<{ txId: number; lsn: number }>(NOW))[0]!
-  const tables = withoutDoubles(await capturedTables(session, settings)).filter((table) =>
-    states
-      ? states.get(fullName(table))?.read === 'blocking'
-      : (settings['snapshot.include.collection.list']?.(fullName(table)) ?? true),
+  const tables = withoutDoubles(await capturedTables(session, settings)).filter(
+    (table) => states.get(fullName(table))?.read === 'blocking',
   )
   const placeOf = (table: ListedTable): number =>
     settings['table.include.list']?.indexOf(fullName(table)) ?? 0
@@ -71,7 +69,7 @@ async function* readTables(
   events: Events,
   tables: readonly ListedTable[],
   moment: Moment,
-  states: TableStates | undefined,
+  states: TableStates,
 ): AsyncGenerator<SourceRecord[]> {
   const catalog = new Catalog(session, context, states)
   // With the times of their writing, a join by time would miss the rows of each table that is read later.
@@ -82,12 +80,12 @@ async function* readTables(
   let held: { scan: TableScan; row: Row; mark: string } | undefined
   let count = 0
   const lastOf = ({ scan, row }: NonNullable<typeof held>, mark: string): SourceRecord[] => {
-    states?.endReading(fullName(scan.table))
+    states.endReading(fullName(scan.table))
     return [read(scan, row, mark)]
   }
   for (const listed of tables) {
     const name = fullName(listed)
-    const state = states?.get(name)
+    const state = states.get(name)
     context.log.info(`The snapshot ${state?.after ? 'continues with' : 'reads'} ${name}.`)
     try {
       const scan = await scanOf(session, catalog, context, listed, state)
@@ -103,11 +101,11 @@ async function* readTables(
         const [ready, { mark }] = [[held.row, ...rows.slice(0, -1)], held]
         held = { scan, row: rows.at(-1)!, mark: 'true' }
         const records = ready.map((row, index) => read(scan, row, index === 0 ? mark : 'true'))
-        if (scan.key.length > 0) states?.update(name, { after: scan.placeOf(ready.at(-1)!) })
+        if (scan.key.length > 0) states.update(name, { after: scan.placeOf(ready.at(-1)!) })
         yield records
       }
       if (held?.scan === scan) continue
-      states?.endReading(name)
+      states.endReading(name)
       yield []
     } catch (error) {
       // The table before this one is complete, and must not come again.

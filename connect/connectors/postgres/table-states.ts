@@ -50,7 +50,7 @@ export type TableState = {
 
 /** Ends a request whose user has emptied the copies. Any other snapshot leaves their stale rows. */
 const EMPTIED = ' emptied'
-/** In place of a filter: the snapshot only brings a new column into the topic. After a rollback, 0.5.0 reads no row for it. */
+/** In place of a filter: the snapshot only brings a new column into the topic. */
 export const ONE_ROW = 'false /* one row */'
 const WHOLE_TOPIC = { isWhole: true, topicId: null }
 const CONFIRMED = { stale: null, doubt: null, newColumn: null }
@@ -235,7 +235,7 @@ export function snapshotRequests(
   const offsetOf = (field: string, table: string): Flat | undefined =>
     stored.find(({ partition }) => partition['server'] === server && partition[field] === table)?.offset
   return wanted.map((table) => {
-    // A table has one request, so it keeps what the task has not taken yet. Release 0.5 takes each request for a snapshot.
+    // A table has one request, so it keeps what the task has not taken yet.
     const last = offsetOf('snapshot', table)
     const waiting = last?.['request'] === offsetOf('table', table)!['request'] ? undefined : last
     return {

@@ -138,7 +138,7 @@ export class TableTopics {
     if (table === undefined) return true
     // Kafka would refuse the record each time.
     if (record.key === null) this.#stale(table, 'has changes without a key (first give it a primary key)')
-    // A placeholder would stop the applications of 0.5.0.
+    // After compaction, a placeholder would be all that the topic has of the value.
     const partial = this.#partial.get(record)
     if (partial)
       this.#context.reportLoss(

@@ -238,7 +238,7 @@ export class TableWatch {
 
   #newColumnText(table: string, column: string, hasKey: boolean): string {
     const fix = hasKey
-      ? ` To bring each new column into its topic at once, set ${REPEATS_ROW}=true. That writes one row again. Only stream(topic, captured()) of a release after 0.5.0 leaves it out, so upgrade such applications first.`
+      ? ` To bring each new column into its topic at once, set ${REPEATS_ROW}=true. That writes one row again. stream(topic, captured()) leaves it out, but any other reader that counts events counts it twice.`
       : ''
     return `${table} has the new column ${column}, and no event has it yet. Until the next change of a row, copies lack the column, and captured() reads it as undefined instead of null. If nothing uses it before then, no action is needed: ${this.#drift.confirmAdvice([table])}${fix}`
   }
@@ -298,7 +298,7 @@ export class TableWatch {
       const [table, state] = [fullName(listed), states.get(fullName(listed))]
       if (state?.oid === listed.oid && state.shape) await this.#compareShapes(table, shape, look.lsn)
       else if (listed.published) this.#takeNew(listed, shape, look)
-      // Readers learn of a new column from the newest event. Earlier releases of Streams would count the row twice.
+      // Readers learn of a new column from the newest event. It takes a setting, because readers other than Streams count the row twice.
       const { newColumn, read } = states.get(table) ?? {}
       if (newColumn && !read && shape.key && this.#context.settings[REPEATS_ROW])
         states.update(table, { read: 'incremental', isRepeat: true, filter: ONE_ROW, lsn: look.lsn })

@@ -4,7 +4,7 @@
  */
 import { escapeIdentifier, escapeLiteral } from 'pg'
 
-import { Catalog } from './catalog.ts'
+import type { Catalog } from './catalog.ts'
 import type { LiveTables } from './live-tables.ts'
 import { type Message, newRowOf, type Row, type RowChange } from './pgoutput.ts'
 import type { Session } from './session.ts'
@@ -21,7 +21,7 @@ export class UnsentValues {
   readonly #repairs: boolean
   readonly #tried = new WeakSet<RowChange>()
 
-  constructor(session: Session, live: LiveTables, settings: Settings, catalog = new Catalog(session)) {
+  constructor(session: Session, live: LiveTables, settings: Settings, catalog: Catalog) {
     this.#session = session
     this.#live = live
     this.#catalog = catalog

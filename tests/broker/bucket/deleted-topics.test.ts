@@ -1,7 +1,7 @@
 import { encodeDocument } from '../../../broker/bucket/documents.ts'
 import { DeletedTopics } from '../../../broker/bucket/deleted-topics.ts'
-import { markDeleted } from '../../../broker/bucket/deletions.ts'
-import { manifestKey } from '../../../broker/bucket/layout.ts'
+import { markDeleted, readDeletion } from '../../../broker/bucket/deletions.ts'
+import { deletionFolder, manifestKey } from '../../../broker/bucket/layout.ts'
 import { BrokerClock } from '../../../common/runtime/broker-clock.ts'
 import { systemClock } from '../../../common/runtime/clock.ts'
 import { silentLogger } from '../../../common/runtime/logger.ts'
@@ -57,4 +57,15 @@ test('an old mark purges a deleted topic, but not a topic that exists again or h
   expect(store.keys('').sort()).toEqual(
     [`deleted/${ids.kept}/1.json`, keyOf(ids.back), keyOf(ids.kept)].sort(),
   )
+})
+
+test('a mark has the offsets of share groups, also one that release 0.6 has stored', async () => {
+  const store = new MemoryBucket()
+  const deletion = { topicId: 'Y2x1c3Rlcm9mdGhlc2V0cw', name: 'jobs', deletedMs: 1 }
+  const ofQueue = (group: string) =>
+    ({ group, partition: 0, offset: 7, metadata: '', isShare: true }) as const
+  const stored = encodeDocument({ ...deletion, offsets: [], shareOffsets: [ofQueue('old')] })
+  await store.put(`${deletionFolder(deletion.topicId)}1.json`, stored)
+  await markDeleted(store, 2, { ...deletion, offsets: [ofQueue('new')] })
+  expect((await readDeletion(store, deletion.topicId))!.offsets).toEqual(['old', 'new'].map(ofQueue))
 })

@@ -25,6 +25,9 @@ test("encodes and decodes values in the format of Kafka's ZooKeeper nodes", () =
     timestamp: '1700000000000',
     missing_replicas: { ['t'.repeat(22)]: [0, 2] },
     complete_since: 17,
+    can_drain: true,
+    share_groups: true,
+    topic_keys: true,
   })
   expect(keys.decodeBroker(keys.encodeBroker(broker))).toEqual(broker)
   expect(keys.decodeBroker(keys.encodeBroker({ ...broker, rack: 'a', shuttingDown: true }))).toMatchObject({

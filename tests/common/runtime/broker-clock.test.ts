@@ -264,7 +264,7 @@ describe('three brokers', () => {
     expect(aheadMs()).toEqual([8 * DAY_MS, 0, 0])
   })
 
-  test('brokers of older releases send no time, and have no effect', () => {
+  test('a message without a time has no effect', () => {
     machines[0]!.broker.hear(2, -1)
     expect(machines[0]!.aheadMs).toBe(0)
   })

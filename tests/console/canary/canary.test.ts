@@ -29,8 +29,6 @@ import { tempFolder } from '../../support/temp-folder.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { WireClient } from '../../support/wire-client.ts'
 import { OPERATION_CODES, RESOURCE_CODES } from '../../../common/protocol/acl-codes.ts'
-import { unpackFormerRelease } from '../../support/former-release.ts'
-import { startCluster } from '../../support/start-cluster.ts'
 import { MemoryBucket } from '../../support/memory-bucket.ts'
 import { readLogDirectory } from '../../../broker/storage/directories/directory-reading.ts'
 import { nodeFiles } from '../../../broker/storage/files.ts'
@@ -62,7 +60,7 @@ let snapshot: SnapshotSource
 let canary: Canary
 
 async function restartCanary(ids: number[], { isOn = true, hasBucket = false } = {}): Promise<void> {
-  await canary?.stop()
+  canary?.stop()
   const kafka = { bootstrap: [brokers.address(1)], login: { ...ADMIN, user: USER, password: 'secret' } }
   const nodes = ids.map((id) => ({ id, address: '127.0.0.1', brokers: [{ id, port: 0 }] }))
   canary = new Canary(
@@ -105,7 +103,8 @@ beforeAll(async () => {
 
 afterAll(async () => {
   admin.close()
-  await Promise.all([canary.stop(), snapshot.stop(), wire.close()])
+  canary.stop()
+  await Promise.all([snapshot.stop(), wire.close()])
   await brokers.stop()
 }, PATIENCE_MS)
 
@@ -275,42 +274,6 @@ test(
     await restartCanary([1, 2, 3], { isOn: false })
     await roundsUntil(async () => (await replicas()).length === 0)
     expect(canary.reports()).toEqual([])
-  },
-  PATIENCE_MS,
-)
-
-test(
-  'after a rollback to 632c876d it leaves nothing in the lists, and makes no new topic',
-  async () => {
-    await using stack = new AsyncDisposableStack()
-    let release: string | undefined = undefined
-    const cluster = stack.adopt(
-      await startCluster({
-        brokers: 1,
-        releaseOf: () => release,
-        overrides: { 'offsets.topic.num.partitions': '1' },
-      }),
-      (one) => one.stop(),
-    )
-    const nodes = [{ id: 1, address: '127.0.0.1', brokers: [{ id: 1, port: cluster.broker(1).port }] }]
-    const context = partContext({ kafka: { bootstrap: cluster.bootstrap }, settings: { nodes } })
-    const user = stack.adopt(new Cluster(context.kafka), (one) => one.close())
-    await Promise.all([canary.stop(), snapshot.stop()])
-    await user.requestAny(FindCoordinator, { coordinatorKeys: ['billing'] })
-    snapshot = startSnapshots(context)
-    canary = new Canary(context, snapshot, [1], () => false)
-    await roundsUntil(() => passed('commit') === 1)
-
-    await cluster.shutdown(1)
-    unpackFormerRelease((release = newPath('former')), '632c876d')
-    await cluster.start(1)
-    const shown = async (): Promise<number> =>
-      JSON.stringify([await listTopics(user), await user.requestAny(ListGroups, {})]).split('canary').length -
-      1
-    await waitUntil(async () => (await shown()) === 2, 'the topic and the group are listed', PATIENCE_MS)
-    await roundsUntil(async () => (await shown()) === 0)
-    await canary.round()
-    expect(await shown()).toBe(0)
   },
   PATIENCE_MS,
 )

@@ -10,9 +10,7 @@ test("a silent mirror is no recovery, and is a problem unless a neighbour's mirr
   let status: MirrorStatus | null = mirrorStatus({}, {})
   const heard = new Map<number, unknown>()
   const neighbours = { answering: () => [2], share: () => () => heard } as unknown as Neighbours
-  const watch = new MirrorWatch('', { kind: 'hosts', nodes: [] }, neighbours, async () =>
-    JSON.stringify(status),
-  )
+  const watch = new MirrorWatch('', neighbours, async () => JSON.stringify(status))
   const seenAt = async (atMs: number, ...nodes: object[]): Promise<unknown[]> => {
     await watch.looks[0]!.look()
     const problems = watch.problems({ nodes: nodes as WatchedNode[] }, atMs)

@@ -102,7 +102,6 @@ export class Scene {
     stall?: { directory: string; atMs: number } | undefined
     /** The result of the timer. Set it in `prepare`, if only to undefined, or the host has no checks. */
     report?: HostReport | undefined
-    isProvisioning?: boolean
     uptimeMs: number
   } = {
     broker: {},
@@ -209,7 +208,6 @@ export class Scene {
         brokerMetrics: (url) => known({ first: host.metrics, extra: host.extra, toy: this.toyHealth }[url]),
         lastStall: () => known(host.stall),
         ...('report' in host && { hostReport: () => known(host.report) }),
-        isProvisioning: () => known(host.isProvisioning ?? false),
         monotonicMs: () => host.uptimeMs,
       },
       this.memory,

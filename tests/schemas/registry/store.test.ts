@@ -96,7 +96,7 @@ test('it only reads if the leader does not check where its log ends', async () =
   await registry.register('s1', fixed(1))
   jest.spyOn(Leader.prototype, 'checksLogEnd').mockResolvedValue(false)
   expect((await offer(registry, 1)).body).toEqual({ id: 1 })
-  expect((await offer(registry, 2)).body.message).toContain('Upgrade all brokers')
+  expect((await offer(registry, 2)).body.message).toContain('is read-only')
 })
 
 test('an id is not given again after the log has lost its end, and known ids are served without a broker', async () => {

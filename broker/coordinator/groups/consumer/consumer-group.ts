@@ -17,7 +17,7 @@ import { type ErrorName, KafkaError } from '../../../../common/protocol/errors.t
 import type { GroupState } from '../request-checks.ts'
 import type { GroupMachine } from '../group-machine.ts'
 import type { Action, Message, Replies, Request } from '../messages.ts'
-import { Outbox } from '../outbox.ts'
+import type { Outbox } from '../outbox.ts'
 import { failedJoin, failedSync } from '../roster.ts'
 import type { GroupStateRecord } from '../state-records.ts'
 import { type AnyAssignment, toList, union } from './assignment.ts'
@@ -34,7 +34,7 @@ import type { ConsumerGroupDescription, DescribedAssignment } from './descriptio
 import { checkHeartbeat } from './heartbeat-rules.ts'
 import { failedHeartbeat, heartbeat } from './heartbeats.ts'
 import { Regexes } from './regexes.ts'
-import { ConsumerRoster } from './roster.ts'
+import type { ConsumerRoster } from './roster.ts'
 import type { MixedGroupSettings } from './settings.ts'
 
 export class ConsumerGroup implements GroupMachine {
@@ -43,7 +43,7 @@ export class ConsumerGroup implements GroupMachine {
   readonly #core: ConsumerCore
   readonly #regexes: Regexes
 
-  constructor(id: string, settings: MixedGroupSettings, roster = new ConsumerRoster(), out = new Outbox()) {
+  constructor(id: string, settings: MixedGroupSettings, roster: ConsumerRoster, out: Outbox) {
     this.#core = new ConsumerCore(id, settings, roster, out)
     this.#regexes = new Regexes(this.#core)
   }

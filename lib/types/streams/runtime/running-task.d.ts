@@ -28,7 +28,7 @@ export declare class RunningTask {
     straggler: Place | undefined;
     awaitsLoad: Choice['awaitsLoad'];
     /** The task's partitions are paused until now. */
-    constructor(task: Task, consumer: Consumer, maxIdleMs: number, room?: SpoolRoom, starts?: readonly PartitionOffset[], history?: StoreHistory, captured?: readonly CapturedInput[]);
+    constructor(task: Task, consumer: Consumer, maxIdleMs: number, room: SpoolRoom, starts: readonly PartitionOffset[], history: StoreHistory, captured?: readonly CapturedInput[]);
     get isReady(): boolean;
     /** Whether it waits for other partitions at times. */
     get needsWatermarks(): boolean;

@@ -4,7 +4,7 @@
  *   a hash of the changelog's name and id (5 characters) | the fingerprint of the store's steps, or MISSED (4 characters)
  *
  * A topology without a listed store keeps its entry, and makes it MISSED with the first record. After an accepted change, the
- * entry also has the former fingerprint, for a rollback. Such entries have their own mark, which 0.5.0 ignores, so it runs both topologies too.
+ * entry also has the former fingerprint, for a rollback. Such entries have their own mark.
  * The value of each mark is the offset, because Java carries marks on to later offsets.
  */
 import type { GroupOffset, PartitionOffset } from '../../client/api.js';
@@ -14,7 +14,7 @@ import type { Settings } from './settings.js';
 export type HistoryMarks = (offset: number, hasProcessed: boolean) => OffsetMetadata['marks'];
 export declare class StoreHistory {
     #private;
-    constructor({ subtopologies }: Topology, settings: Settings, topicIds: ReadonlyMap<string, string>, keepsState?: () => boolean);
+    constructor({ subtopologies }: Topology, settings: Settings, topicIds: ReadonlyMap<string, string>, keepsState: () => boolean);
     /**
      * Call it before the `missing` changelogs are created. `offsets` are those of the topology's inputs. `leftBehind` is a further problem,
      * which the token accepts too.

@@ -3,7 +3,7 @@ export interface OffsetMetadata {
     readonly timeMs: number;
     readonly marks: readonly (readonly [name: string, value: number])[];
 }
-/** Begins the name of the mark that lists the stores behind an input. Releases before 0.5 do not commit it. */
+/** Begins the name of the mark that lists the stores behind an input. Offsets that a release before 0.5 has stored lack it. */
 export declare const STEPS = "@steps:";
 /** Tells the reset tool that an input fills no store, apart from windows and timers. Its value is the offset. */
 export declare const NO_LASTING_STATE = "@transient";

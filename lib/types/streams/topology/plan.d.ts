@@ -20,7 +20,7 @@ export interface Subtopology {
     /** The topics of each list meet in a join, so they need the same number of partitions. Lists may overlap. */
     readonly copartitioned: readonly (readonly TopicPlan[])[];
     readonly order: Order;
-    /** The order that release 0.4 keeps. */
+    /** The order of an application whose offsets come from release 0.4. */
     readonly formerOrder: Order;
     readonly lineages: ReadonlyMap<StorePlan, Lineage>;
 }
