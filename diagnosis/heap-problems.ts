@@ -80,8 +80,6 @@ function fullShares(brokers: readonly Broker[], target: ToolTarget): Problem[] {
 function fullShare(share: Share, target: ToolTarget): Problem {
   const { kind, broker, entries, ratio, topic, holder, evictsRecent } = share
   const { title, atLimit } = STATE_KINDS[kind]
-  // A release that evicts no producers refuses them.
-  const refusesProducers = kind === 'producer_ids' && evictsRecent === undefined
   return {
     kind: 'state-nearly-full',
     about: kind,
@@ -89,7 +87,7 @@ function fullShare(share: Share, target: ToolTarget): Problem {
     text: `broker ${broker} has ${entries} ${title}, which is ${Math.floor(ratio * 100)} % of its limit${whoFills(share)}`,
     ...(topic && { names: { topics: [topic] } }),
     ...(holder && kind === 'groups' && { names: { groups: [holder.example] } }),
-    why: `at 100 %, ${refusesProducers ? 'this release of the broker refuses new producers' : atLimit}.`,
+    why: `at 100 %, ${atLimit}.`,
     ...fixOf(share, target),
   }
 }

@@ -18,9 +18,7 @@ export function quotaProblems(brokers: readonly Pick<Symptoms, 'refusals'>[], ta
     const cases = stopped.length > 0 ? stopped : paused
     const whom = `${listed([...new Set(cases.map(clientOf))])} ${sinceText(Math.min(...cases.map(({ sinceMs }) => sinceMs)))}`
     const common = { kind: 'clients-throttled', about } as const
-    const { throttle } = cases[0]!
-    // A broker of release 0.4 does not name the quota.
-    if (throttle === undefined) return { ...common, text: `a quota has been slowing down ${whom}` }
+    const throttle = cases[0]!.throttle!
     const quota = `the quota ${throttle.key}=${throttle.limit} of ${entityText(throttle)}`
     const tool = `kafka-configs ${toolOptions(target)} ${entityOptions(throttle)}`
     if (stopped.length === 0)

@@ -53,10 +53,7 @@ export interface StateReport {
   readonly ratio: number
   /** The topic of the partition with the most entries. */
   readonly topic?: string | undefined
-  /**
-   * Only for producer ids: the broker has lately evicted a producer of `topic` that may still retry. Brokers up to 0.4
-   * lack the field, and refuse producers instead.
-   */
+  /** Only for producer ids: the broker has lately evicted a producer of `topic` that may still retry. */
   readonly evictsRecent?: boolean
   /** Who takes the most bytes. Only from WARNED_RATIO on. */
   readonly holder?: StateHolder | undefined

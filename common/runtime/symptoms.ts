@@ -1,4 +1,4 @@
-/** What a broker reports of its clients' troubles and of its heap. Other releases read this, and `doctor` asks any release, so only optional fields may be added. */
+/** What a broker reports of its clients' troubles and of its heap. The release before reads this too, so fields may only be added. */
 import type { RequestPhase } from './metrics.ts'
 import type { RecentError } from './recent-errors.ts'
 import type { StateReport } from './state-kinds.ts'

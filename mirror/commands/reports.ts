@@ -77,7 +77,7 @@ export interface EndReport extends Report {
   readonly groups: readonly string[]
   /** Groups that may be ahead of their output, that must rebuild their state, or that do not have the source's offsets. */
   readonly doubtfulGroups: readonly LateGroup[]
-  /** The partitions whose log start a cut-over raises. Hosts with release 0.4 leave it out. */
+  /** The partitions whose log start a cut-over raises. */
   readonly trimmed?: readonly string[]
   /** The transactions that were open here. `producerId` is the id at the source. */
   readonly aborted: readonly {

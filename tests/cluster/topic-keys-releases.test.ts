@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { KeptKey } from '../../provision/certificates/master-keys.ts'
-import { LAST_RELEASE, unpackFormerRelease } from '../support/former-release.ts'
+import { unpackFormerRelease } from '../support/former-release.ts'
 import { type BrokerOptions, type BrokerProcess, startBroker } from '../support/start-broker.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { WireClient } from '../support/wire-client.ts'
@@ -27,7 +27,7 @@ async function stopAll(): Promise<void> {
 afterAll(stopAll)
 
 test('the last release opens sealed logs, and this one opens what that has added', async () => {
-  unpackFormerRelease(former, LAST_RELEASE)
+  unpackFormerRelease(former)
   mkdirSync(folder)
   await KeptKey.in(folder, 'main').save()
   const present = await start({ folder })

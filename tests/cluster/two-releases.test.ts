@@ -3,7 +3,7 @@
  * other writes.
  */
 import * as present from '../../broker/metadata/keys.ts'
-import { LAST_RELEASE, unpackFormerRelease } from '../support/former-release.ts'
+import { unpackFormerRelease } from '../support/former-release.ts'
 import { logBytes } from '../support/log-bytes.ts'
 import { startCluster } from '../support/start-cluster.ts'
 import { tempFolder } from '../support/temp-folder.ts'
@@ -19,7 +19,7 @@ const ASSIGNMENT = [
 ]
 
 const former = tempFolder()('former-release')
-beforeAll(() => unpackFormerRelease(former, LAST_RELEASE))
+beforeAll(() => unpackFormerRelease(former))
 
 test.each([
   ['the last release, then one of this', former, undefined],

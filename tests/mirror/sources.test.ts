@@ -9,7 +9,7 @@ import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { MirrorStore } from '../../mirror/store.ts'
 import { wantedSettings } from '../../mirror/sync/settings.ts'
-import { LAST_RELEASE, unpackFormerRelease } from '../support/former-release.ts'
+import { unpackFormerRelease } from '../support/former-release.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { useTwoClusters } from './two-clusters.ts'
 
@@ -107,7 +107,7 @@ test('check, status and fail-over name missing users, but no account numbers', a
 test('the last release and this one read the same notes, and a newer format is refused', async () => {
   const { client } = (await twoClusters()).target
   const checkout = folder('former')
-  unpackFormerRelease(checkout, LAST_RELEASE)
+  unpackFormerRelease(checkout)
   const last = (await import(`${checkout}/mirror/store.ts`)) as { MirrorStore: typeof MirrorStore }
   const [store, former] = [new MirrorStore(client, systemClock), new last.MirrorStore(client, systemClock)]
   await store.write(['accepted', 'new', [1]], ['users', '', ['shop']])

@@ -19,7 +19,7 @@ import { type Result, ROOT, type Scenarios, Trial } from './behaviour/trial.ts'
 const TIMEOUT_MS = 300_000
 const newPath = tempFolder()
 const released = newPath('release')
-unpackFormerRelease(released, LAST_RELEASE)
+unpackFormerRelease(released)
 const server = useRegistry({ overrides: QUICK_GROUPS })
 const accepted = DIFFERENCES[LAST_RELEASE] ?? {}
 const [scenarios, slowScenarios] = [scenariosOf(released), testingScenarios(released)]

@@ -5,9 +5,10 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 
+import { LAST_RELEASE } from '../support/former-release.ts'
 import { lostIn, lostOutcomes, lostWords } from './offer/compare.ts'
 import { type Offer, offerOfThis } from './offer/offer.ts'
-import { FOLDER, RELEASES } from './stored/samples.ts'
+import { FOLDER } from './stored/samples.ts'
 
 /** The beginnings of intended differences, each with the reason why users lose nothing, or with the changelog's upgrade step. */
 const ON_PURPOSE: Readonly<Record<string, string>> = {
@@ -19,7 +20,7 @@ const ON_PURPOSE: Readonly<Record<string, string>> = {
 }
 
 test("today's release still offers everything that the last release offered", async () => {
-  const file = path.join(FOLDER, RELEASES.at(-1)!, 'offer.json')
+  const file = path.join(FOLDER, LAST_RELEASE, 'offer.json')
   const { json, package: packaged, ...before } = JSON.parse(readFileSync(file, 'utf8')) as Offer
   const today = await offerOfThis()
   const lost = [

@@ -5,7 +5,7 @@ import { listGroupOffsets } from '../../client/api.ts'
 import * as present from '../../streams/api.ts'
 import { decodeMetadata } from '../../streams/tasks/offset-metadata.ts'
 import { tasksOf } from '../streams/runtime/scene.ts'
-import { LAST_RELEASE, unpackFormerRelease } from '../support/former-release.ts'
+import { unpackFormerRelease } from '../support/former-release.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { type Scene, withBroker } from './stored/applications.ts'
@@ -71,7 +71,7 @@ test.each([
 
 test('such a sum of release f7c6d63b rolls from the last release, and back', async () => {
   const checkout = newPath('release')
-  unpackFormerRelease(checkout, LAST_RELEASE)
+  unpackFormerRelease(checkout)
   const last = (await import(`${checkout}/lib/streams.js`)) as Library
   await withSample('f7c6d63b', 'streams-sums', async (scene, stack) => {
     let running: present.KafkaStreams | undefined

@@ -1,5 +1,5 @@
 /**
- * Earlier releases, to run beside the present one and to provision hosts. A clone may not have their commits. The
+ * The last release, to run beside the present one and to provision hosts. A clone may not have its commit. The
  * repository therefore has the output of `git archive COMMIT` for the folders that the programs need, compressed with
  * Brotli. `npm run release` adds an archive for each new version.
  */
@@ -12,15 +12,15 @@ import { compareVersions } from '../../common/runtime/version.ts'
 
 const FIXTURES = path.resolve(import.meta.dirname, '../fixtures')
 
-/** The fixtures of 0.1 to 0.4 have the names of their commits, and later ones have their versions. */
+/** The samples of 0.1 to 0.4 have the names of their commits, and later ones have their versions. */
 const COMMITS = ['5d4c42a', '1ca2807', '632c876d', 'f7c6d63b']
 
-/** The oldest first. */
-export const RELEASES: readonly string[] = COMMITS.concat(
-  readdirSync(FIXTURES)
-    .flatMap((name) => /^checkout-(\d+\.\d+\.\d+)\.tar\.br$/.exec(name)?.[1] ?? [])
-    .toSorted(compareVersions),
-)
+/** The names of the releases in tests/fixtures/releases, the oldest first. */
+export const RELEASES: readonly string[] = readdirSync(path.join(FIXTURES, 'releases'), {
+  withFileTypes: true,
+})
+  .flatMap((entry) => (entry.isDirectory() ? [entry.name] : []))
+  .toSorted((a, b) => compareVersions(versionOfRelease(a), versionOfRelease(b)))
 
 export const LAST_RELEASE = RELEASES.at(-1)!
 
@@ -29,11 +29,11 @@ export function versionOfRelease(release: string): string {
 }
 
 /**
- * Creates `folder` and unpacks the release into it. The release runs with the packages of this checkout, and
+ * Creates `folder` and unpacks the last release into it. The release runs with the packages of this checkout, and
  * builds releases from them.
  */
-export function unpackFormerRelease(folder: string, release = LAST_RELEASE): void {
-  const archive = readFileSync(path.join(FIXTURES, `checkout-${release}.tar.br`))
+export function unpackFormerRelease(folder: string): void {
+  const archive = readFileSync(path.join(FIXTURES, `checkout-${LAST_RELEASE}.tar.br`))
   mkdirSync(folder)
   execFileSync('tar', ['-x', '-C', folder], { input: brotliDecompressSync(archive) })
   symlinkSync(path.join(FIXTURES, '../../node_modules'), path.join(folder, 'node_modules'))

@@ -60,8 +60,8 @@ export interface StoredPartition
   readonly formerEnds?: readonly FormerEnd[]
   readonly sizeBytes: number
   readonly downloadBytes: number
-  /** The timestamp by which the first segment expires. Null if there is none. An earlier release does not report it. */
-  readonly oldestMs?: number | null
+  /** The timestamp by which the first segment expires. Null if there is none. */
+  readonly oldestMs: number | null
   readonly lost: readonly LostSegment[]
 }
 

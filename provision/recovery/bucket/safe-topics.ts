@@ -72,7 +72,7 @@ export function safeTopic(planned: PlacedTopic, around: RestoreContext): SafeTop
     .flatMap((broker) => weakenings(before, side(broker, own, request)))
     .filter(({ topic }) => topic === name)
   const lifted = keepRecords ? [] : doubted.filter((key) => own.get(key) === '-1')
-  const isExpired = configsWith(own).some((config) => isTooOld(planned, config, nowMs) === true)
+  const isExpired = configsWith(own).some((config) => isTooOld(planned, config, nowMs))
   return {
     topic: {
       ...planned,
@@ -104,17 +104,14 @@ function doubtedLimits(
   const isKnown = (key: string): boolean =>
     topic.inherited !== undefined || key in topic.configs || overrides?.has(`log.${key}`) === true
   return [
-    ...(configs.some((config) => isTooOld(topic, config, nowMs + SOON_MS) !== false) ? ['retention.ms'] : []),
+    ...(configs.some((config) => isTooOld(topic, config, nowMs + SOON_MS)) ? ['retention.ms'] : []),
     ...(configs.some((config) => isTooLarge(topic, config)) ? ['retention.bytes'] : []),
   ].filter((key) => keepRecords === true || !isKnown(key))
 }
 
-/** Undefined if the release on the hosts does not report the records' times. */
-function isTooOld({ stored }: PlacedTopic, config: TopicConfig, atMs: number): boolean | undefined {
+function isTooOld({ stored }: PlacedTopic, config: TopicConfig, atMs: number): boolean {
   const limitMs = limitOf(config, 'retention.ms')
   if (limitMs === Infinity) return false
-  if (stored.partitions.some(({ oldestMs, sizeBytes }) => oldestMs === undefined && sizeBytes > 0))
-    return undefined
   return stored.partitions.some(({ oldestMs }) => atMs - (oldestMs ?? Infinity) > limitMs)
 }
 

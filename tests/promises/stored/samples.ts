@@ -1,10 +1,9 @@
 /** Opens copies of the samples in tests/fixtures/releases. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { parseProperties } from '../../../common/properties/properties-file.ts'
-import { compareVersions } from '../../../common/runtime/version.ts'
-import { versionOfRelease } from '../../support/former-release.ts'
+import { RELEASES } from '../../support/former-release.ts'
 import { isInLane } from '../../support/slow-test.ts'
 import { WireClient } from '../../support/wire-client.ts'
 import { unpack } from './archive.ts'
@@ -15,11 +14,6 @@ import { goOn } from './go-on.ts'
 import { viewOf, type View } from './view.ts'
 
 export const FOLDER = path.resolve(import.meta.dirname, '../../fixtures/releases')
-
-/** The names of the releases whose data and commands must keep working, the oldest first. */
-export const RELEASES: readonly string[] = readdirSync(FOLDER, { withFileTypes: true })
-  .flatMap((entry) => (entry.isDirectory() ? [entry.name] : []))
-  .toSorted((a, b) => compareVersions(versionOfRelease(a), versionOfRelease(b)))
 
 /** The releases that have this sample. A release lacks the samples of later features. A lane opens only the oldest and the newest. */
 export function releasesWith(sample: string): string[] {

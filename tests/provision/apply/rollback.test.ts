@@ -140,7 +140,7 @@ test('a replaced node gets the release and its units from another node, also if 
 
 test.each([LAST_RELEASE, 'of today'])('the release %s says which settings it knows', (release) => {
   const cwd = release === 'of today' ? path.join(import.meta.dirname, '../../..') : newPath(release)
-  if (release !== 'of today') unpackFormerRelease(cwd, release)
+  if (release !== 'of today') unpackFormerRelease(cwd)
   const known = keysIn({
     exitCode: 0,
     stdout: execFileSync(process.execPath, PRINT_KEYS, { cwd, encoding: 'utf8' }),

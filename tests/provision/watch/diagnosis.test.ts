@@ -206,7 +206,14 @@ test('a healthy cluster has no findings', () => {
 
 function withSymptoms(errors: readonly string[], liveBytes = 0, ratio = 0.5, more = {}): ClusterFacts {
   const state = [{ kind: 'groups', entries: 9, bytes: 0, ratio }] as const
-  const refusals = errors.map((error) => ({ error, address: '10.0.4.7', sinceMs: 0, mayBeOver: false }))
+  const throttle = { key: 'producer_byte_rate', limit: 1024, user: 'shop', longestMs: 10 } as const
+  const refusals = errors.map((error) => ({
+    error,
+    address: '10.0.4.7',
+    sinceMs: 0,
+    mayBeOver: false,
+    throttle,
+  }))
   const kept = { partitions: 0, connections: 0 }
   return facts(
     host({

@@ -246,7 +246,6 @@ describe('lasting refusals', () => {
 test.each([
   [{ evictsRecent: false }, []],
   [{ evictsRecent: true }, [['warning', expect.stringContaining('stored twice')]]],
-  [{}, [['critical', expect.stringContaining('refuses new producers')]]],
 ])('a full share of producer ids with %j', (report, expected) => {
   const state = [{ kind: 'producer_ids', entries: 1, bytes: 1, ratio: 1, topic: 't', ...report } as const]
   const broker = { broker: 1, heap: { liveBytes: 1, limitBytes: 9 }, kept: { partitions: 0, connections: 0 } }

@@ -2,7 +2,7 @@
 import { deleteRecords } from '../../../client/api.ts'
 import * as present from '../../../streams/api.ts'
 import { runOurs } from '../../cli/harness/in-process.ts'
-import { LAST_RELEASE, unpackFormerRelease } from '../../support/former-release.ts'
+import { unpackFormerRelease } from '../../support/former-release.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { numbers, Scene, tasksOf } from './scene.ts'
@@ -17,7 +17,7 @@ let [orders, customers] = ['', '']
 
 beforeAll(async () => {
   const checkout = folder('release')
-  unpackFormerRelease(checkout, LAST_RELEASE)
+  unpackFormerRelease(checkout)
   libraries.set('last', (await import(`${checkout}/lib/streams.js`)) as Library)
 }, 120_000)
 beforeEach(async () => {

@@ -23,7 +23,7 @@ import { aclsOf } from '../../../../provision/users/rights.ts'
 import { runOurs } from '../../../cli/harness/in-process.ts'
 import { newestPostgres } from '../../../setup/newest-postgres.ts'
 import { postgres } from '../../../setup/postgres.ts'
-import { LAST_RELEASE, unpackFormerRelease } from '../../../support/former-release.ts'
+import { unpackFormerRelease } from '../../../support/former-release.ts'
 import { InProcessCluster } from '../../../support/in-process-cluster.ts'
 import { ADMIN, saslSettings } from '../../../support/logins.ts'
 import { type PostgresServer, startPostgres } from '../../../support/postgres.ts'
@@ -430,7 +430,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     await follow('may lack rows')
     await expectToContinue(3)
     await worker.stop()
-    unpackFormerRelease(`${scene.folder}/release`, LAST_RELEASE)
+    unpackFormerRelease(`${scene.folder}/release`)
     const former = await scene.process(
       'distributed',
       { 'connector.isolation': 'none' },
