@@ -12,9 +12,8 @@ import {
 import { CreateAcls } from '../../common/protocol/apis/create-acls.ts'
 import { DeleteAcls } from '../../common/protocol/apis/delete-acls.ts'
 import { DescribeAcls } from '../../common/protocol/apis/describe-acls.ts'
-import type { Cluster } from '../cluster.ts'
 import { checked } from '../errors.ts'
-import { type AnyBrokerOptions, askAnyBroker } from './any-broker.ts'
+import { type AnyBrokerOptions, askAnyBroker, type Brokers } from './any-broker.ts'
 
 /** The values that each field of a filter may have. */
 const FILTER_FIELDS = new Map<string, string[] | 'a string'>([
@@ -45,7 +44,7 @@ export function filterOf(fields: Parameters<typeof wireFilterOf>[0]): AclFilter 
 }
 
 export function describeAcls(
-  cluster: Cluster,
+  cluster: Brokers,
   filter: AclFilter,
   options: AnyBrokerOptions = {},
 ): Promise<Acl[]> {
@@ -58,7 +57,7 @@ export function describeAcls(
 
 /** Throws the error of the first ACL that the broker refuses. The broker may have created the others. */
 export async function createAcls(
-  cluster: Cluster,
+  cluster: Brokers,
   acls: readonly Acl[],
   options: AnyBrokerOptions = {},
 ): Promise<void> {
@@ -70,7 +69,7 @@ export async function createAcls(
 
 /** Deletes the ACLs that match one of the filters, and returns them. It fails like `createAcls`. */
 export async function deleteAcls(
-  cluster: Cluster,
+  cluster: Brokers,
   filters: readonly AclFilter[],
   options: AnyBrokerOptions = {},
 ): Promise<Acl[]> {

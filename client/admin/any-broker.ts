@@ -1,9 +1,27 @@
 /** Sends the admin requests that are about the whole cluster, and not about a partition or a group. */
 import { KafkaError } from '../../common/protocol/errors.ts'
-import type { AnyApi, DecodedResponse } from '../../common/protocol/schema.ts'
+import type { AnyApi, DecodedResponse, RequestToSend } from '../../common/protocol/schema.ts'
 import type { Address } from '../address.ts'
 import type { Cluster, RetryOptions } from '../cluster.ts'
-import type { Body, RequestOptions } from '../connection.ts'
+import type { RequestOptions } from '../connection.ts'
+
+export interface Asked {
+  readonly request: <A extends AnyApi>(
+    api: A,
+    body: RequestToSend<A>,
+    options?: RequestOptions,
+  ) => Promise<DecodedResponse<A>>
+}
+
+/** The part of a Cluster that chooses the broker for an admin call, and decides whether to try again. */
+export interface Brokers {
+  readonly settings: Pick<Cluster['settings'], 'requestTimeoutMs' | 'onWarning'>
+  readonly retry: Cluster['retry']
+  readonly requestAny: Asked['request']
+  connection(address: Address): Asked
+  broker(nodeId: number): Promise<Asked>
+  controller(): Promise<Asked>
+}
 
 export interface AnyBrokerOptions extends RetryOptions {
   /** Asks only this broker. A caller can so make sure that each broker knows a change. */
@@ -15,9 +33,9 @@ export interface AnyBrokerOptions extends RetryOptions {
  * NOT_CONTROLLER it goes to the controller, because Kafka's brokers with ZooKeeper do not forward requests.
  */
 export function askAnyBroker<A extends AnyApi, Result>(
-  cluster: Cluster,
+  cluster: Brokers,
   api: A,
-  body: Body<A>,
+  body: RequestToSend<A>,
   options: AnyBrokerOptions & Pick<RequestOptions, 'minVersion'>,
   read: (response: DecodedResponse<A>) => Result,
 ): Promise<Result> {

@@ -3,8 +3,8 @@ import { DescribeConfigs } from '../../common/protocol/apis/describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../common/protocol/apis/incremental-alter-configs.ts'
 import type { KafkaError } from '../../common/protocol/errors.ts'
 import type { AnyApi, DecodedResponse, RequestToSend } from '../../common/protocol/schema.ts'
-import type { Cluster } from '../cluster.ts'
 import { errorOf, type Outcome } from '../errors.ts'
+import type { Brokers } from './any-broker.ts'
 
 export const RESOURCE_TYPES = {
   topic: 2,
@@ -56,13 +56,20 @@ export interface ConfigChange {
   readonly value?: string
 }
 
+/** A value of null deletes the setting. */
+export function changesOf(settings: Readonly<Record<string, string | null>>): ConfigChange[] {
+  return Object.entries(settings).map(([name, value]) =>
+    value === null ? { name, operation: 'delete' } : { name, operation: 'set', value },
+  )
+}
+
 export interface ConfigResult extends ConfigResource {
   readonly error: KafkaError | undefined
 }
 
 /** Returns a result for each resource, in the same order. */
 export async function describeConfigs(
-  cluster: Cluster,
+  cluster: Brokers,
   resources: readonly ConfigResource[],
   { includeSynonyms = false } = {},
 ): Promise<(ConfigResult & { readonly entries: ConfigEntry[] })[]> {
@@ -90,7 +97,7 @@ export async function describeConfigs(
 
 /** Changes single settings, and leaves the others. Returns a result for each resource, in the same order. */
 export async function alterConfigs(
-  cluster: Cluster,
+  cluster: Brokers,
   resources: readonly (ConfigResource & { readonly changes: readonly ConfigChange[] })[],
   { validateOnly = false } = {},
 ): Promise<ConfigResult[]> {
@@ -126,7 +133,7 @@ async function askOwners<
   Resource extends ConfigResource,
   Answer extends Outcome & ResourceKey,
 >(
-  cluster: Cluster,
+  cluster: Brokers,
   api: A,
   resources: readonly Resource[],
   call: { request(own: Resource[]): RequestToSend<A>; answers(response: DecodedResponse<A>): Answer[] },

@@ -1,7 +1,8 @@
 /** Has the controller elect the leaders of partitions. */
 import { ElectLeaders } from '../../common/protocol/apis/elect-leaders.ts'
-import type { Cluster, RetryOptions, TopicPartition } from '../cluster.ts'
+import type { RetryOptions, TopicPartition } from '../cluster.ts'
 import { checked, errorOf } from '../errors.ts'
+import type { Brokers } from './any-broker.ts'
 import { byTopic, type PartitionResult } from './leaders.ts'
 
 const ELECTION_TYPES = { preferred: 0, unclean: 1 } as const
@@ -17,7 +18,7 @@ export type ElectionType = keyof typeof ELECTION_TYPES
  * and the result then leaves such partitions out.
  */
 export function electLeaders(
-  cluster: Cluster,
+  cluster: Brokers,
   type: ElectionType,
   partitions: readonly TopicPartition[] | null,
   options: RetryOptions = {},

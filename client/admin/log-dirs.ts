@@ -2,8 +2,9 @@
 import { AlterReplicaLogDirs } from '../../common/protocol/apis/alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../common/protocol/apis/describe-log-dirs.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
-import type { Cluster, RetryOptions, TopicPartition } from '../cluster.ts'
+import type { RetryOptions, TopicPartition } from '../cluster.ts'
 import { checked, errorOf } from '../errors.ts'
+import type { Brokers } from './any-broker.ts'
 import { byTopic, type PartitionResult } from './leaders.ts'
 
 export interface LogDir {
@@ -25,7 +26,7 @@ export interface StoredReplica extends TopicPartition {
 
 /** Returns all log directories of a broker. With `partitions`, they list only these replicas. */
 export function describeLogDirs(
-  cluster: Cluster,
+  cluster: Brokers,
   nodeId: number,
   options: RetryOptions & { readonly partitions?: readonly TopicPartition[] } = {},
 ): Promise<LogDir[]> {
@@ -59,7 +60,7 @@ export function describeLogDirs(
  * error is REPLICA_NOT_AVAILABLE. The broker then remembers the directory for that replica.
  */
 export function alterReplicaLogDirs(
-  cluster: Cluster,
+  cluster: Brokers,
   nodeId: number,
   moves: readonly (TopicPartition & { readonly path: string })[],
   options: RetryOptions = {},

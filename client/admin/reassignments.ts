@@ -1,8 +1,9 @@
 /** Starts, lists and cancels the moves of partitions to other brokers (KIP-455). */
 import { AlterPartitionReassignments } from '../../common/protocol/apis/alter-partition-reassignments.ts'
 import { ListPartitionReassignments } from '../../common/protocol/apis/list-partition-reassignments.ts'
-import type { Cluster, RetryOptions, TopicPartition } from '../cluster.ts'
+import type { RetryOptions, TopicPartition } from '../cluster.ts'
 import { checked, errorOf } from '../errors.ts'
+import type { Brokers } from './any-broker.ts'
 import { byTopic, type PartitionResult } from './leaders.ts'
 
 export interface Reassignment extends TopicPartition {
@@ -13,7 +14,7 @@ export interface Reassignment extends TopicPartition {
 }
 
 /** Returns the reassignments that are under way. */
-export function listReassignments(cluster: Cluster, options: RetryOptions = {}): Promise<Reassignment[]> {
+export function listReassignments(cluster: Brokers, options: RetryOptions = {}): Promise<Reassignment[]> {
   const attempt = async (): Promise<Reassignment[]> => {
     const request = { timeoutMs: cluster.settings.requestTimeoutMs, topics: null }
     const response = await (await cluster.controller()).request(ListPartitionReassignments, request)
@@ -33,7 +34,7 @@ export function listReassignments(cluster: Cluster, options: RetryOptions = {}):
  * Returns a result for each partition. `keepReplicationFactor` needs Kafka 4.1 or later.
  */
 export function alterReassignments(
-  cluster: Cluster,
+  cluster: Brokers,
   targets: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],
   options: RetryOptions & { readonly keepReplicationFactor?: boolean } = {},
 ): Promise<PartitionResult<object>[]> {

@@ -4,10 +4,9 @@ import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
 import { DeleteTopics } from '../../common/protocol/apis/delete-topics.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { ZERO_UUID } from '../../common/protocol/schema.ts'
-import type { Cluster } from '../cluster.ts'
-import type { Connection } from '../connection.ts'
 import { errorOf, type Outcome } from '../errors.ts'
 import { checkedOptions, type OptionRules } from '../option-check.ts'
+import type { Asked, Brokers } from './any-broker.ts'
 
 export interface NewTopic {
   readonly name: string
@@ -46,7 +45,7 @@ const TOPIC_RULES: OptionRules<NewTopic> = {
 }
 
 export async function createTopics(
-  cluster: Cluster,
+  cluster: Brokers,
   topics: readonly NewTopic[],
   { validateOnly = false } = {},
 ): Promise<TopicResult[]> {
@@ -66,7 +65,7 @@ export async function createTopics(
 }
 
 export function createPartitions(
-  cluster: Cluster,
+  cluster: Brokers,
   topics: readonly MorePartitions[],
 ): Promise<TopicResult[]> {
   return askController(cluster, 'CreatePartitions', topics, async (controller, open, timeoutMs) => {
@@ -80,7 +79,7 @@ export function createPartitions(
   })
 }
 
-export function deleteTopics(cluster: Cluster, names: readonly string[]): Promise<TopicResult[]> {
+export function deleteTopics(cluster: Brokers, names: readonly string[]): Promise<TopicResult[]> {
   const topics = names.map((name) => ({ name }))
   return askController(cluster, 'DeleteTopics', topics, async (controller, open, timeoutMs) => {
     const request = {
@@ -94,11 +93,11 @@ export function deleteTopics(cluster: Cluster, names: readonly string[]): Promis
 
 /** Asks again for the topics that a former controller has refused. Returns the results in the order of `topics`. */
 async function askController<Topic extends { readonly name: string }>(
-  cluster: Cluster,
+  cluster: Brokers,
   what: string,
   topics: readonly Topic[],
   ask: (
-    controller: Connection,
+    controller: Asked,
     open: Topic[],
     timeoutMs: number,
   ) => Promise<(Outcome & { name: string | null })[]>,

@@ -10,9 +10,8 @@ import {
   SCRAM_MECHANISMS,
   type ScramMechanism,
 } from '../../common/security/scram.ts'
-import type { Cluster } from '../cluster.ts'
 import { checked } from '../errors.ts'
-import { type AnyBrokerOptions, askAnyBroker } from './any-broker.ts'
+import { type AnyBrokerOptions, askAnyBroker, type Brokers } from './any-broker.ts'
 
 export interface User {
   readonly name: string
@@ -43,7 +42,7 @@ export async function salted(
 
 /** `names` is null for all users. The result lacks users without a password. */
 export async function describeUsers(
-  cluster: Cluster,
+  cluster: Brokers,
   names: readonly string[] | null,
   options: AnyBrokerOptions = {},
 ): Promise<User[]> {
@@ -70,7 +69,7 @@ export async function describeUsers(
  * error. Removing a password that the user does not have fails with RESOURCE_NOT_FOUND.
  */
 export async function alterPasswords(
-  cluster: Cluster,
+  cluster: Brokers,
   name: string,
   changes: readonly PasswordChange[],
   options: AnyBrokerOptions = {},

@@ -1,8 +1,11 @@
 /** The requests with which provisioning changes settings, replicas and leaders. broker-admin.ts is their command line. */
-import { AlterPartitionReassignments } from '../../common/protocol/apis/alter-partition-reassignments.ts'
-import { ElectLeaders } from '../../common/protocol/apis/elect-leaders.ts'
-import { IncrementalAlterConfigs } from '../../common/protocol/apis/incremental-alter-configs.ts'
-import { errorName } from '../../common/protocol/errors.ts'
+import type { ErrorName, KafkaError } from '../../common/protocol/errors.ts'
+import type { Asked, Brokers } from '../../client/admin/any-broker.ts'
+import { alterConfigs, changesOf } from '../../client/admin/configs.ts'
+import { electLeaders } from '../../client/admin/elections.ts'
+import { partitionName } from '../../client/admin/leaders.ts'
+import { alterReassignments } from '../../client/admin/reassignments.ts'
+import { warnByDefault } from '../../client/option-check.ts'
 import { requestOfAny } from './broker-request.ts'
 import type { Route } from './broker-route.ts'
 
@@ -16,94 +19,79 @@ export interface SettingsToAlter {
 }
 
 export const TIMEOUT_MS = 10_000
-const PREFERRED = 0
-const TOPIC_RESOURCE = 2
-const BROKER_RESOURCE = 4
 export const ALL_BROKERS = ''
-const SET = 0
-const DELETE = 1
-/** Results that are no failures: the preferred replica already leads, or the caller waits for it and asks again. */
-const NOT_FAILURES: ReadonlySet<string> = new Set([
-  'NONE',
-  'ELECTION_NOT_NEEDED',
-  'PREFERRED_LEADER_NOT_AVAILABLE',
-  'UNKNOWN_TOPIC_OR_PARTITION',
-])
 
+/**
+ * Makes the client's admin calls ask the first broker of `route` that answers, whichever broker they name, and only once.
+ * A broker has `timeoutMs` for its work, and `waitMs` for its answer.
+ */
+export function only(route: Route, timeoutMs = TIMEOUT_MS, waitMs = timeoutMs): Brokers {
+  const asked: Asked = { request: (api, body) => requestOfAny(route, api, body, waitMs) }
+  return {
+    settings: { requestTimeoutMs: timeoutMs, onWarning: warnByDefault },
+    retry: (_, attempt) => attempt(),
+    requestAny: asked.request,
+    connection: () => asked,
+    broker: async () => asked,
+    controller: async () => asked,
+  }
+}
+
+/** Throws the first error that is not `harmless`, with the name of what has failed. */
+export function check<Result extends { readonly error?: KafkaError | undefined }>(
+  results: readonly Result[],
+  nameOf: (result: Result) => string,
+  ...harmless: ErrorName[]
+): void {
+  const failed = results.find(({ error }) => error && !harmless.includes(error.error))
+  if (failed) throw new Error(`${nameOf(failed)}: ${failed.error!.message}`)
+}
+
+/** A preferred leader that cannot lead yet is no failure, because the caller waits for it and asks again. */
 export async function electPreferred(
   route: Route,
   partitions: Readonly<Record<string, number[]>>,
 ): Promise<void> {
-  const topicPartitions = Object.entries(partitions).map(([topic, indexes]) => ({
-    topic,
-    partitions: indexes,
-  }))
-  const request = { electionType: PREFERRED, topicPartitions, timeoutMs: TIMEOUT_MS }
+  const all = Object.entries(partitions).flatMap(([topic, own]) =>
+    own.map((partition) => ({ topic, partition })),
+  )
   // The broker may wait for followers until the request's timeout, and answers only then.
-  const { replicaElectionResults } = await requestOfAny(route, ElectLeaders, request, 1.5 * TIMEOUT_MS)
-  for (const { topic, partitionResult } of replicaElectionResults) {
-    for (const { partitionId, errorCode, errorMessage } of partitionResult) {
-      if (NOT_FAILURES.has(errorName(errorCode))) continue
-      throw new Error(`${topic}-${partitionId}: ${errorName(errorCode)}: ${errorMessage}`)
-    }
-  }
+  const results = await electLeaders(only(route, TIMEOUT_MS, 1.5 * TIMEOUT_MS), 'preferred', all)
+  check(
+    results,
+    partitionName,
+    'ELECTION_NOT_NEEDED',
+    'PREFERRED_LEADER_NOT_AVAILABLE',
+    'UNKNOWN_TOPIC_OR_PARTITION',
+  )
 }
 
 /** `value`: null removes the setting. */
-export async function alter(route: Route, broker: string, key: string, value: string | null): Promise<void> {
-  const configs = [{ name: key, configOperation: value === null ? DELETE : SET, value }]
-  const resources = [{ resourceType: BROKER_RESOURCE, resourceName: broker, configs }]
-  const request = { resources, validateOnly: false }
-  const { responses } = await requestOfAny(route, IncrementalAlterConfigs, request, TIMEOUT_MS)
-  const { errorCode, errorMessage } = responses[0]!
-  if (errorCode !== 0) throw new Error(`${key}: ${errorName(errorCode)}: ${errorMessage}`)
+export async function alter(route: Route, name: string, key: string, value: string | null): Promise<void> {
+  const changes = changesOf({ [key]: value })
+  check(await alterConfigs(only(route), [{ type: 'broker', name, changes }]), () => key)
 }
 
 /** Sends all changes in one request. Ignores topics that no longer exist. */
 export async function alterMany(route: Route, { brokers, topics }: SettingsToAlter): Promise<void> {
-  const resource = (resourceType: number, resourceName: string, settings: Settings) => ({
-    resourceType,
-    resourceName,
-    configs: Object.entries(settings).map(([name, value]) => {
-      return { name, configOperation: value === null ? DELETE : SET, value }
-    }),
-  })
   const resources = [
-    resource(BROKER_RESOURCE, ALL_BROKERS, brokers),
-    ...Object.entries(topics).map(([topic, settings]) => resource(TOPIC_RESOURCE, topic, settings)),
-  ].filter(({ configs }) => configs.length > 0)
-  const request = { resources, validateOnly: false }
-  const { responses } = await requestOfAny(route, IncrementalAlterConfigs, request, TIMEOUT_MS)
-  for (const { resourceName, errorCode, errorMessage } of responses) {
-    if (errorCode === 0 || errorName(errorCode) === 'UNKNOWN_TOPIC_OR_PARTITION') continue
-    throw new Error(`settings of ${resourceName || 'all brokers'}: ${errorName(errorCode)}: ${errorMessage}`)
-  }
+    { type: 'broker' as const, name: ALL_BROKERS, changes: changesOf(brokers) },
+    ...Object.entries(topics).map(([name, own]) => ({
+      type: 'topic' as const,
+      name,
+      changes: changesOf(own),
+    })),
+  ].filter(({ changes }) => changes.length > 0)
+  const results = await alterConfigs(only(route), resources)
+  check(results, ({ name }) => `settings of ${name || 'all brokers'}`, 'UNKNOWN_TOPIC_OR_PARTITION')
 }
 
 /** Broker ids by topic and partition, the preferred leader first. */
 export type Replicas = Readonly<Record<string, Readonly<Record<string, readonly number[]>>>>
 
-export async function reassign(route: Route, replicas: Replicas): Promise<void> {
-  const topics = Object.entries(replicas).map(([name, partitions]) => ({
-    name,
-    partitions: Object.entries(partitions).map(([index, ids]) => {
-      return { partitionIndex: Number(index), replicas: [...ids] }
-    }),
-  }))
-  const request = { timeoutMs: TIMEOUT_MS, topics }
-  const { errorCode, errorMessage, responses } = await requestOfAny(
-    route,
-    AlterPartitionReassignments,
-    request,
-    TIMEOUT_MS,
+export async function reassign(route: Route, wanted: Replicas): Promise<void> {
+  const targets = Object.entries(wanted).flatMap(([topic, partitions]) =>
+    Object.entries(partitions).map(([index, replicas]) => ({ topic, partition: Number(index), replicas })),
   )
-  if (errorCode !== 0) throw new Error(`${errorName(errorCode)}: ${errorMessage}`)
-  for (const { name, partitions } of responses) {
-    for (const partition of partitions) {
-      if (partition.errorCode === 0 || errorName(partition.errorCode) === 'UNKNOWN_TOPIC_OR_PARTITION')
-        continue
-      const reason = `${errorName(partition.errorCode)}: ${partition.errorMessage}`
-      throw new Error(`${name}-${partition.partitionIndex}: ${reason}`)
-    }
-  }
+  check(await alterReassignments(only(route), targets), partitionName, 'UNKNOWN_TOPIC_OR_PARTITION')
 }

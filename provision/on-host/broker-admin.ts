@@ -9,7 +9,7 @@
  *   alter                           changes many settings; stdin: SettingsToAlter
  *   reassign                        assigns other replicas; stdin: {"topic": {"0": [4, 2, 3]}}
  *   users                           changes rights, a password or a topic; stdin: AdminRequest
- *   queues                          like users, for the requests of queues, which earlier releases would misread
+ *   queues                          the same as users; the kit of release 0.6.0 calls it for queues
  *   share-groups                    prints the ShareGroups; stdin: the names of queues, ["jobs"]
  *   copied-acls                     prints the ACLs that a mirror has created
  *   clients                         prints the ClientList; stdin: a topic, or nothing
@@ -26,7 +26,6 @@ import { text } from 'node:stream/consumers'
 import { Command } from 'commander'
 
 import { portOfBroker } from '../../common/broker-ids.ts'
-import { DescribeLogDirs } from '../../common/protocol/apis/describe-log-dirs.ts'
 import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import { addressText, parseAddress } from '../../client/address.ts'
 import { brokersByNode } from '../../client/broker-nodes.ts'
@@ -34,8 +33,8 @@ import { ALL_BROKERS, alter, alterMany, electPreferred, reassign, TIMEOUT_MS } f
 import type { Replicas, SettingsToAlter } from './admin-requests.ts'
 import { requestOfAny } from './broker-request.ts'
 import { routeTo, type Route } from './broker-route.ts'
-import { logFolders, moveToFolders, type FolderOrder } from './log-folders.ts'
-import { carryOutRequest, type AdminRequest } from './users.ts'
+import { logDirs, logFolders, moveToFolders, type FolderOrder } from './log-folders.ts'
+import type { AdminRequest } from './users.ts'
 
 /** The use of the disks of one broker, or of all brokers of a node. */
 export interface DiskUse {
@@ -100,6 +99,7 @@ program
   .description("changes a user's permissions or password, a topic or a queue")
   .action((_options, command: Command) =>
     report(async () => {
+      const { carryOutRequest } = await import('./users.ts')
       const request = JSON.parse(await text(process.stdin)) as AdminRequest
       return { unconfirmed: await carryOutRequest(await routeOf(command), request) }
     }),
@@ -186,25 +186,20 @@ async function routesOnNode(first: Route, node: number | undefined): Promise<Rou
 
 /** The brokers of a node share their disks, so only the first answer counts for the space. */
 async function diskUse(routes: readonly Route[]): Promise<DiskUse> {
-  const answers = await Promise.all(
-    routes.map((route) => requestOfAny(route, DescribeLogDirs, { topics: null }, TIMEOUT_MS)),
+  const answers = await Promise.all(routes.map(logDirs))
+  // A replica that moves within the node is there twice. The larger size comes last, and counts.
+  const replicas = answers
+    .flat()
+    .flatMap((dir) => dir.replicas)
+    .toSorted((a, b) => a.sizeBytes - b.sizeBytes)
+  const sizes = [...Map.groupBy(replicas, ({ topic }) => topic)].map(
+    ([topic, own]) => [topic, Object.fromEntries(own.map((one) => [one.partition, one.sizeBytes]))] as const,
   )
-  const topics = Map.groupBy(
-    answers.flatMap(({ results }) => results).flatMap((directory) => directory.topics),
-    ({ name }) => name,
-  )
-  const sizes = [...topics].map(([name, parts]): [string, Record<string, number>] => {
-    // A replica that moves within the node is there twice. The larger size comes last, and counts.
-    const partitions = parts
-      .flatMap((part) => part.partitions)
-      .toSorted((a, b) => a.partitionSize - b.partitionSize)
-    return [name, Object.fromEntries(partitions.map((one) => [one.partitionIndex, one.partitionSize]))]
-  })
-  const online = answers[0]!.results.filter(({ errorCode }) => errorCode === 0)
-  const free = online.map(({ usableBytes }) => usableBytes)
-  const freeBytes = free.some((bytes) => bytes < 0) ? null : free.reduce((sum, bytes) => sum + bytes, 0)
-  const totalBytes = online.reduce((sum, directory) => sum + directory.totalBytes, 0)
-  return { freeBytes, totalBytes, partitions: Object.fromEntries(sizes) }
+  const online = answers[0]!.filter(({ error }) => error === undefined)
+  const sum = (of: 'usableBytes' | 'totalBytes'): number =>
+    online.reduce((bytes, dir) => bytes + (dir[of] ?? 0), 0)
+  const freeBytes = online.some(({ usableBytes }) => usableBytes === null) ? null : sum('usableBytes')
+  return { freeBytes, totalBytes: sum('totalBytes'), partitions: Object.fromEntries(sizes) }
 }
 
 function routeOf(command: Command): Promise<Route> {

@@ -1,9 +1,7 @@
 /** Asks one broker for its log directories, and moves its replicas between them. */
-import { AlterReplicaLogDirs } from '../../common/protocol/apis/alter-replica-log-dirs.ts'
-import { DescribeLogDirs } from '../../common/protocol/apis/describe-log-dirs.ts'
-import { errorName } from '../../common/protocol/errors.ts'
-import { TIMEOUT_MS } from './admin-requests.ts'
-import { requestOfAny } from './broker-request.ts'
+import { partitionName } from '../../client/admin/leaders.ts'
+import { alterReplicaLogDirs, describeLogDirs, type LogDir } from '../../client/admin/log-dirs.ts'
+import { check, only } from './admin-requests.ts'
 import type { Route } from './broker-route.ts'
 
 /** The name of a partition, such as `orders-0`, and the bytes of its log. */
@@ -27,48 +25,30 @@ export interface FolderOrder {
   readonly path: string
 }
 
-/** The replica is still to come, or its topic was deleted. */
-const NOT_FAILURES: ReadonlySet<string> = new Set([
-  'NONE',
-  'REPLICA_NOT_AVAILABLE',
-  'UNKNOWN_TOPIC_OR_PARTITION',
-])
+/** The route chooses the broker, so its id does not count. */
+const ANY_ID = -1
 
-export async function logFolders(route: Route): Promise<LogFolder[]> {
-  const { errorCode, results } = await requestOfAny(route, DescribeLogDirs, { topics: null }, TIMEOUT_MS)
-  if (errorCode !== 0) throw new Error(`${route.bootstrap.join(', ')}: ${errorName(errorCode)}`)
-  return results.map(({ logDir: path, errorCode, totalBytes, usableBytes: freeBytes, topics }) => {
-    const sizes = (isFuture: boolean): Size[] =>
-      topics.flatMap(({ name, partitions }) =>
-        partitions
-          .filter(({ isFutureKey }) => isFutureKey === isFuture)
-          .map(({ partitionIndex, partitionSize }): Size => [`${name}-${partitionIndex}`, partitionSize]),
-      )
-    return {
-      path,
-      isOnline: errorCode === 0,
-      totalBytes,
-      freeBytes,
-      logs: sizes(false),
-      futures: sizes(true),
-    }
+export function logDirs(route: Route): Promise<LogDir[]> {
+  return describeLogDirs(only(route), ANY_ID).catch((error: Error) => {
+    throw new Error(`${route.bootstrap.join(', ')}: ${error.message}`)
   })
 }
 
+export async function logFolders(route: Route): Promise<LogFolder[]> {
+  return (await logDirs(route)).map(({ path, error, totalBytes, usableBytes, replicas }) => {
+    const sizes = (isFuture: boolean): Size[] =>
+      replicas.filter((one) => one.isFuture === isFuture).map((one) => [partitionName(one), one.sizeBytes])
+    const space = { totalBytes: totalBytes ?? -1, freeBytes: usableBytes ?? -1 }
+    return { path, isOnline: error === undefined, ...space, logs: sizes(false), futures: sizes(true) }
+  })
+}
+
+/** It is no failure if a replica is still to come, or its topic was deleted. */
 export async function moveToFolders(route: Route, orders: readonly FolderOrder[]): Promise<void> {
-  const dirs = [...Map.groupBy(orders, ({ path }) => path)].map(([path, there]) => ({
-    path,
-    topics: [...Map.groupBy(there, ({ topic }) => topic)].map(([name, those]) => {
-      return { name, partitions: those.map(({ partition }) => partition) }
-    }),
-  }))
-  const { results } = await requestOfAny(route, AlterReplicaLogDirs, { dirs }, TIMEOUT_MS)
-  for (const { topicName, partitions } of results) {
-    for (const { partitionIndex, errorCode } of partitions) {
-      if (NOT_FAILURES.has(errorName(errorCode))) continue
-      throw new Error(
-        `${topicName}-${partitionIndex} on ${route.bootstrap.join(', ')}: ${errorName(errorCode)}`,
-      )
-    }
-  }
+  check(
+    await alterReplicaLogDirs(only(route), ANY_ID, orders),
+    (one) => `${partitionName(one)} on ${route.bootstrap.join(', ')}`,
+    'REPLICA_NOT_AVAILABLE',
+    'UNKNOWN_TOPIC_OR_PARTITION',
+  )
 }

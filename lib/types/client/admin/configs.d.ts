@@ -1,5 +1,5 @@
 import type { KafkaError } from '../../common/protocol/errors.js';
-import type { Cluster } from '../cluster.js';
+import type { Brokers } from './any-broker.js';
 export declare const RESOURCE_TYPES: {
     readonly topic: 2;
     readonly broker: 4;
@@ -38,17 +38,19 @@ export interface ConfigChange {
     readonly operation: keyof typeof OPERATIONS;
     readonly value?: string;
 }
+/** A value of null deletes the setting. */
+export declare function changesOf(settings: Readonly<Record<string, string | null>>): ConfigChange[];
 export interface ConfigResult extends ConfigResource {
     readonly error: KafkaError | undefined;
 }
 /** Returns a result for each resource, in the same order. */
-export declare function describeConfigs(cluster: Cluster, resources: readonly ConfigResource[], { includeSynonyms }?: {
+export declare function describeConfigs(cluster: Brokers, resources: readonly ConfigResource[], { includeSynonyms }?: {
     includeSynonyms?: boolean | undefined;
 }): Promise<(ConfigResult & {
     readonly entries: ConfigEntry[];
 })[]>;
 /** Changes single settings, and leaves the others. Returns a result for each resource, in the same order. */
-export declare function alterConfigs(cluster: Cluster, resources: readonly (ConfigResource & {
+export declare function alterConfigs(cluster: Brokers, resources: readonly (ConfigResource & {
     readonly changes: readonly ConfigChange[];
 })[], { validateOnly }?: {
     validateOnly?: boolean | undefined;

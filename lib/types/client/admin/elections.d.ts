@@ -1,4 +1,5 @@
-import type { Cluster, RetryOptions, TopicPartition } from '../cluster.js';
+import type { RetryOptions, TopicPartition } from '../cluster.js';
+import type { Brokers } from './any-broker.js';
 import { type PartitionResult } from './leaders.js';
 declare const ELECTION_TYPES: {
     readonly preferred: 0;
@@ -13,5 +14,5 @@ export type ElectionType = keyof typeof ELECTION_TYPES;
  * A partition that has the right leader already gets the error ELECTION_NOT_NEEDED. `null` stands for all partitions,
  * and the result then leaves such partitions out.
  */
-export declare function electLeaders(cluster: Cluster, type: ElectionType, partitions: readonly TopicPartition[] | null, options?: RetryOptions): Promise<PartitionResult<object>[]>;
+export declare function electLeaders(cluster: Brokers, type: ElectionType, partitions: readonly TopicPartition[] | null, options?: RetryOptions): Promise<PartitionResult<object>[]>;
 export {};

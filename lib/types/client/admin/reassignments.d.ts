@@ -1,4 +1,5 @@
-import type { Cluster, RetryOptions, TopicPartition } from '../cluster.js';
+import type { RetryOptions, TopicPartition } from '../cluster.js';
+import type { Brokers } from './any-broker.js';
 import { type PartitionResult } from './leaders.js';
 export interface Reassignment extends TopicPartition {
     /** The old replicas and the new ones. */
@@ -7,12 +8,12 @@ export interface Reassignment extends TopicPartition {
     readonly removingReplicas: readonly number[];
 }
 /** Returns the reassignments that are under way. */
-export declare function listReassignments(cluster: Cluster, options?: RetryOptions): Promise<Reassignment[]>;
+export declare function listReassignments(cluster: Brokers, options?: RetryOptions): Promise<Reassignment[]>;
 /**
  * Starts reassignments, and does not wait for their end. `replicas: null` cancels the reassignment of a partition.
  * Returns a result for each partition. `keepReplicationFactor` needs Kafka 4.1 or later.
  */
-export declare function alterReassignments(cluster: Cluster, targets: readonly (TopicPartition & {
+export declare function alterReassignments(cluster: Brokers, targets: readonly (TopicPartition & {
     readonly replicas: readonly number[] | null;
 })[], options?: RetryOptions & {
     readonly keepReplicationFactor?: boolean;

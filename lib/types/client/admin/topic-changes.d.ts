@@ -1,5 +1,5 @@
 import { KafkaError } from '../../common/protocol/errors.js';
-import type { Cluster } from '../cluster.js';
+import type { Brokers } from './any-broker.js';
 export interface NewTopic {
     readonly name: string;
     /** Without these two, the broker's defaults count. */
@@ -20,8 +20,8 @@ export interface TopicResult {
     readonly name: string;
     readonly error: KafkaError | undefined;
 }
-export declare function createTopics(cluster: Cluster, topics: readonly NewTopic[], { validateOnly }?: {
+export declare function createTopics(cluster: Brokers, topics: readonly NewTopic[], { validateOnly }?: {
     validateOnly?: boolean | undefined;
 }): Promise<TopicResult[]>;
-export declare function createPartitions(cluster: Cluster, topics: readonly MorePartitions[]): Promise<TopicResult[]>;
-export declare function deleteTopics(cluster: Cluster, names: readonly string[]): Promise<TopicResult[]>;
+export declare function createPartitions(cluster: Brokers, topics: readonly MorePartitions[]): Promise<TopicResult[]>;
+export declare function deleteTopics(cluster: Brokers, names: readonly string[]): Promise<TopicResult[]>;

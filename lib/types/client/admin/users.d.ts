@@ -1,6 +1,5 @@
 import { type ScramMechanism } from '../../common/security/scram.js';
-import type { Cluster } from '../cluster.js';
-import { type AnyBrokerOptions } from './any-broker.js';
+import { type AnyBrokerOptions, type Brokers } from './any-broker.js';
 export interface User {
     readonly name: string;
     readonly credentials: readonly {
@@ -22,9 +21,9 @@ export type PasswordChange = {
 export declare const MECHANISMS: readonly ScramMechanism[];
 export declare function salted(mechanism: ScramMechanism, password: string, iterations?: number): Promise<SaltedPassword>;
 /** `names` is null for all users. The result lacks users without a password. */
-export declare function describeUsers(cluster: Cluster, names: readonly string[] | null, options?: AnyBrokerOptions): Promise<User[]>;
+export declare function describeUsers(cluster: Brokers, names: readonly string[] | null, options?: AnyBrokerOptions): Promise<User[]>;
 /**
  * Makes the changes one after another, because Kafka refuses a request that names a user twice. It stops at the first
  * error. Removing a password that the user does not have fails with RESOURCE_NOT_FOUND.
  */
-export declare function alterPasswords(cluster: Cluster, name: string, changes: readonly PasswordChange[], options?: AnyBrokerOptions): Promise<void>;
+export declare function alterPasswords(cluster: Brokers, name: string, changes: readonly PasswordChange[], options?: AnyBrokerOptions): Promise<void>;
