@@ -57,8 +57,8 @@ export interface ConfigChange {
 }
 
 /** A value of null deletes the setting. */
-export function changesOf(settings: Readonly<Record<string, string | null>>): ConfigChange[] {
-  return Object.entries(settings).map(([name, value]) =>
+export function changesOf(settings: Iterable<readonly [string, string | null]>): ConfigChange[] {
+  return Array.from(settings, ([name, value]) =>
     value === null ? { name, operation: 'delete' } : { name, operation: 'set', value },
   )
 }

@@ -38,7 +38,7 @@ import {
   SOON,
   sum,
 } from './support.ts'
-import { readRate, type Throttle, throttleOf } from './throttle.ts'
+import { ratesOf, readNotes, readRate, removeThrottle, type Throttle } from './throttle.ts'
 import { safetyRemarks } from './topic-remarks.ts'
 
 const NODES = { ...listOf(ID, 1), maxItems: 1000 }
@@ -52,6 +52,9 @@ const REQUEST = {
 const RATE = orNull({ ...OFFSET, minimum: 1024 })
 /** The preview warns if less of a node's disks would stay free. */
 const TIGHT_SHARE = 0.15
+const COMMAND_THROTTLES =
+  'A command such as add-node or rebalance has set a throttle. Wait for its end, or run it again if it was interrupted. ' +
+  'Or start this move without a throttle.'
 
 export function moveHandlers({ clock }: Context, snapshot: SnapshotSource, throttle: Throttle): Handler[] {
   let started: { by: string; atMs: number; partitions: number } | undefined
@@ -62,7 +65,7 @@ export function moveHandlers({ clock }: Context, snapshot: SnapshotSource, throt
       const { plan, nodes } = await makePlan(snapshot.current, request, visit)
       if (plan.moves.length === 0 || (await rateOf(visit, nodes)) === null) return plan
       const text =
-        'The brokers already have a replication throttle. A throttle for this move replaces it, and is removed at the end.'
+        'The brokers already have a replication throttle. A throttle for this move replaces it until the move ends.'
       return { ...plan, remarks: [...plan.remarks, { level: 'note' as const, text }] }
     }),
 
@@ -78,10 +81,12 @@ export function moveHandlers({ clock }: Context, snapshot: SnapshotSource, throt
         if (moves.length === 0) throw new Refusal('invalid', 'This plan moves no replica.')
         const after = { replicas: sideOf(moves, 'to'), bytesPerSecond }
         visit.audit({ target, before: { replicas: sideOf(moves, 'from') }, after })
-        await throttle.removeIfIdle().catch(() => {})
+        await throttle.removeIfIdle(cluster).catch(() => {})
         const copying = moves.filter((move) => newBrokers(move).length > 0)
-        if (bytesPerSecond !== null && copying.length > 0)
-          await throttle.set(cluster, throttleOf(copying, nodes, bytesPerSecond))
+        if (bytesPerSecond !== null && copying.length > 0) {
+          if ((await readNotes(cluster)).hasCommand) throw new Refusal('busy', COMMAND_THROTTLES)
+          await throttle.set(cluster, copying, ratesOf(copying, nodes, bytesPerSecond))
+        }
         const targets = moves.map(({ topic, partition, to }) => ({ topic, partition, replicas: to }))
         const results = await alterReassignments(cluster, targets)
         const begun = new Set(results.filter(({ error }) => !error).map(partitionName))
@@ -146,8 +151,7 @@ export function moveHandlers({ clock }: Context, snapshot: SnapshotSource, throt
             ({ error }) => error?.error !== 'NO_REASSIGNMENT_IN_PROGRESS',
           )
           for (const result of results) if (!result.error) sizes.delete(partitionName(result))
-          // If this fails, the throttle tries again by itself.
-          await throttle.removeIfIdle().catch(() => {})
+          await throttle.removeIfIdle(cluster).catch(() => {})
           await snapshot.refresh()
           refuseFailed(results, 'went back to their former replicas')
           return null
@@ -160,10 +164,10 @@ export function moveHandlers({ clock }: Context, snapshot: SnapshotSource, throt
         const nodes = nodesOf(snapshot.current, await cluster.metadata([], SOON))
         const before = { bytesPerSecond: await rateOf(visit, nodes) }
         visit.audit({ target: 'replication throttle', before, after: { bytesPerSecond } })
-        if (bytesPerSecond === null) return throttle.removeAll(cluster).then(() => null)
+        if (bytesPerSecond === null) return removeThrottle(cluster).then(() => null)
         const moves = await underWay(cluster)
         if (moves.length === 0) throw new Refusal('changed', 'No replica is moving, so no throttle was set.')
-        await throttle.set(cluster, throttleOf(moves, nodes, bytesPerSecond))
+        await throttle.set(cluster, moves, ratesOf(moves, nodes, bytesPerSecond))
         return null
       }),
     ),

@@ -5,6 +5,7 @@ import { checked } from '../../client/errors.ts'
 import { DescribeConfigs } from '../../common/protocol/apis/describe-configs.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { DecodedResponse } from '../../common/protocol/schema.ts'
+import { NOTE } from '../../common/throttles.ts'
 import {
   getBrokerSettings,
   getTopicSettings,
@@ -135,12 +136,14 @@ async function tableOf(
   if (read.every((one) => one instanceof KafkaError)) throw read[0]!
   const columns = read.map((one): Settings => (one instanceof KafkaError ? new Map() : one))
   const all = new Map(columns.flatMap((settings) => [...settings]))
+  // The note of a throttle is in its key, and is unreadable for people.
+  const keys = [...all.keys()].filter((key) => !key.startsWith(`${NOTE}.`))
   return {
     columns: read.map((one, index) => ({
       name: names[index]!,
       error: one instanceof KafkaError ? one.text : null,
     })),
-    rows: [...all.keys()].sort().map((name) => ({
+    rows: keys.sort().map((name) => ({
       name,
       about: all.get(name)!.about,
       isSensitive: all.get(name)!.isSensitive,

@@ -16,6 +16,14 @@ import { topicHandlers } from './topics.ts'
 
 export function startChanges(context: Context, snapshot: SnapshotSource): Served {
   const throttle = new Throttle(context)
+  const { settings, kafka } = context
+  let seen: number | undefined
+  // Where all visitors act as the console's own user, it also ends a throttle from before its start, or of another node.
+  const unsubscribe = snapshot.subscribe(({ layout }) => {
+    if (layout !== seen && settings.web.allowChanges && !settings.visitorsLogIn)
+      throttle.watch({ ...kafka, callTimeoutMs: SOON.timeoutMs })
+    seen = layout
+  })
   return {
     handlers: [
       ...topicHandlers(context, snapshot),
@@ -30,6 +38,9 @@ export function startChanges(context: Context, snapshot: SnapshotSource): Served
         describeClients(visit.cluster(), { ...SOON, topic }),
       ),
     ],
-    stop: async () => throttle.stop(),
+    async stop() {
+      unsubscribe()
+      throttle.stop()
+    },
   }
 }

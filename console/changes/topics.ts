@@ -1,6 +1,6 @@
 /** Creates and alters topics. The brokers check each change for its preview, without making it. */
 import { askAnyBroker } from '../../client/admin/any-broker.ts'
-import { alterConfigs } from '../../client/admin/configs.ts'
+import { alterConfigs, changesOf } from '../../client/admin/configs.ts'
 import { EARLIEST, EARLIEST_LOCAL, LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import { createPartitions, createTopics } from '../../client/admin/topic-changes.ts'
 import { brokersByNode } from '../../client/broker-nodes.ts'
@@ -271,11 +271,7 @@ async function alterSettings(
   validateOnly: boolean,
 ): Promise<void> {
   if (settings.length === 0) return
-  const changes = settings.map(({ name: key, value }) =>
-    value === null
-      ? { name: key, operation: 'delete' as const }
-      : { name: key, operation: 'set' as const, value },
-  )
+  const changes = changesOf(settings.map((one) => [one.name, one.value]))
   allChecked(await alterConfigs(cluster, [{ type: 'topic', name, changes }], { validateOnly }))
 }
 

@@ -68,20 +68,18 @@ export async function electPreferred(
 
 /** `value`: null removes the setting. */
 export async function alter(route: Route, name: string, key: string, value: string | null): Promise<void> {
-  const changes = changesOf({ [key]: value })
+  const changes = changesOf([[key, value]])
   check(await alterConfigs(only(route), [{ type: 'broker', name, changes }]), () => key)
 }
 
 /** Sends all changes in one request. Ignores topics that no longer exist. */
 export async function alterMany(route: Route, { brokers, topics }: SettingsToAlter): Promise<void> {
-  const resources = [
-    { type: 'broker' as const, name: ALL_BROKERS, changes: changesOf(brokers) },
-    ...Object.entries(topics).map(([name, own]) => ({
-      type: 'topic' as const,
-      name,
-      changes: changesOf(own),
-    })),
-  ].filter(({ changes }) => changes.length > 0)
+  const resources = Object.entries({ [ALL_BROKERS]: brokers, ...topics }).flatMap(([name, own]) => {
+    const changes = changesOf(Object.entries(own))
+    return changes.length === 0
+      ? []
+      : ({ type: name === ALL_BROKERS ? 'broker' : 'topic', name, changes } as const)
+  })
   const results = await alterConfigs(only(route), resources)
   check(results, ({ name }) => `settings of ${name || 'all brokers'}`, 'UNKNOWN_TOPIC_OR_PARTITION')
 }

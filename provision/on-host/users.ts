@@ -97,7 +97,9 @@ function changeTopic(broker: Brokers, request: TopicRequest): Promise<TopicResul
   const name = request.topic
   if (request.to === 'grow topic') return createPartitions(broker, [{ name, count: request.partitions }])
   if (request.to === 'change topic')
-    return alterConfigs(broker, [{ type: 'topic', name, changes: changesOf(request.settings) }])
+    return alterConfigs(broker, [
+      { type: 'topic', name, changes: changesOf(Object.entries(request.settings)) },
+    ])
   const { partitions, replicas: replicationFactor, settings: configs } = request
   return createTopics(broker, [{ name, partitions, replicationFactor, configs }])
 }

@@ -1,18 +1,19 @@
 /** Sets and removes the settings that limit the speed of a reassignment (KIP-73). */
-import { alterConfigs, type ConfigChange, type ConfigResource } from '../../../client/admin/configs.ts'
+import {
+  alterConfigs,
+  changesOf,
+  type ConfigChange,
+  type ConfigResource,
+} from '../../../client/admin/configs.ts'
 import { partitionName } from '../../../client/admin/leaders.ts'
 import type { Reassignment } from '../../../client/admin/reassignments.ts'
 import type { Cluster } from '../../../client/cluster.ts'
 import { allChecked } from '../../../client/errors.ts'
+import { ALL_RATES, DISK_RATE, LISTS, RATES } from '../../../common/throttles.ts'
 import type { PlacedPartition } from '../../partitions.ts'
 import { inHashOrder, stringHash } from '../../text/hash-order.ts'
 import type { Plan } from './plan.ts'
 import { plural, type Session } from './session.ts'
-
-const RATES = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate']
-const DIR_RATE = 'replica.alter.log.dirs.io.max.bytes.per.second'
-const LEADERS = 'leader.replication.throttled.replicas'
-const FOLLOWERS = 'follower.replication.throttled.replicas'
 
 type Change = ConfigResource & { readonly changes: readonly ConfigChange[] }
 
@@ -52,22 +53,15 @@ export async function throttleReplication(
   const topics = [...Map.groupBy(copies.values(), ({ topic }) => topic)].map(([name, own]): Change => ({
     type: 'topic',
     name,
-    changes: [set(LEADERS, listOf(own, 'replicas')), set(FOLLOWERS, listOf(own, 'addingReplicas'))],
+    changes: changesOf(LISTS.map((key, at) => [key, listOf(own, at === 0 ? 'replicas' : 'addingReplicas')])),
   }))
   const ids = [...copies.values()].flatMap(({ replicas, addingReplicas }) => [...replicas, ...addingReplicas])
-  await change(cluster, [
-    ...topics,
-    ...onBrokers(
-      cluster,
-      ids,
-      RATES.map((name) => set(name, bytesPerSecond)),
-    ),
-  ])
+  await change(cluster, [...topics, ...onBrokers(cluster, ids, RATES, bytesPerSecond)])
 }
 
 export function throttleDirMoves(cluster: Cluster, bytesPerSecond: string, { dirs }: Plan): Promise<void> {
   const ids = dirs.map(({ nodeId }) => nodeId)
-  return change(cluster, onBrokers(cluster, ids, [set(DIR_RATE, bytesPerSecond)]))
+  return change(cluster, onBrokers(cluster, ids, [DISK_RATE], bytesPerSecond))
 }
 
 /** Removes the throttles of all brokers, and of the plan's topics. */
@@ -78,7 +72,7 @@ export async function clearThrottles({ cluster, say, warn }: Session, { partitio
     Number,
   )
   say(`Clearing broker-level throttles on broker${plural(ids.length)} ${ids.join()}`)
-  await change(cluster, onBrokers(cluster, ids, [...RATES, DIR_RATE].map(remove)))
+  await change(cluster, onBrokers(cluster, ids, ALL_RATES, null))
   for (const id of ids.filter((one) => !running.includes(one)))
     warn(`Broker ${id} is not running, so it keeps its throttles. Run --verify when it is back.`)
 
@@ -86,20 +80,18 @@ export async function clearThrottles({ cluster, say, warn }: Session, { partitio
   say(`Clearing topic-level throttles on topic${plural(topics.length)} ${topics.join()}`)
   await change(
     cluster,
-    topics.map((name) => ({ type: 'topic', name, changes: [LEADERS, FOLLOWERS].map(remove) })),
+    topics.map((name) => ({ type: 'topic', name, changes: changesOf(LISTS.map((key) => [key, null])) })),
   )
 }
 
-function set(name: string, value: string): ConfigChange {
-  return { name, operation: 'set', value }
-}
-
-function remove(name: string): ConfigChange {
-  return { name, operation: 'delete' }
-}
-
 /** Only a running broker takes a change of its settings. A reassignment often moves replicas away from a broker that is lost. */
-function onBrokers({ brokers }: Cluster, ids: readonly number[], changes: readonly ConfigChange[]): Change[] {
+function onBrokers(
+  { brokers }: Cluster,
+  ids: readonly number[],
+  keys: readonly string[],
+  value: string | null,
+): Change[] {
+  const changes = changesOf(keys.map((key) => [key, value]))
   return brokers
     .filter(({ nodeId }) => ids.includes(nodeId))
     .map(({ nodeId }) => ({ type: 'broker', name: String(nodeId), changes }))

@@ -5,10 +5,12 @@ import { createAcls } from '../../../client/admin/acls.ts'
 import { alterGroupOffsets } from '../../../client/admin/groups.ts'
 import { createTopics } from '../../../client/admin/topic-changes.ts'
 import { alterPasswords, salted } from '../../../client/admin/users.ts'
+import { alterConfigs, changesOf } from '../../../client/admin/configs.ts'
 import { alterReassignments } from '../../../client/admin/reassignments.ts'
 import { Cluster } from '../../../client/cluster.ts'
 import { allChecked } from '../../../client/errors.ts'
 import { Producer } from '../../../client/producer/producer.ts'
+import { RATES } from '../../../common/throttles.ts'
 import * as access from '../../../console/api/access.ts'
 import * as changes from '../../../console/api/changes.ts'
 import { listClients } from '../../../console/api/clients.ts'
@@ -205,4 +207,24 @@ test('a move of a hidden topic stays hidden, and its throttle goes after the vis
   expect(await readRate(admin, [1, 2])).toBe(1024)
   allChecked(await alterReassignments(admin, [{ topic: 'salaries', partition: 0, replicas: null }]))
   await waitUntil(async () => (await readRate(admin, [1, 2])) === null, 'the throttle is gone')
+})
+
+test("after a restart the console has no login, so a visitor who may do so puts the operator's rate back", async () => {
+  allChecked(
+    await alterConfigs(admin, [{ type: 'broker', name: '1', changes: changesOf([[RATES[0], '5000']]) }]),
+  )
+  await waitUntil(async () => (await readRate(admin, [1, 2])) === 5000, 'the rate is set')
+  const request = { of: 'topic', topic: 'salaries', nodes: [2] } as const
+  const { basis } = await boss.call(moves.planMoves, { request })
+  await boss.call(moves.startMoves, { request, basis, bytesPerSecond: 1024 })
+  await web.restart()
+  allChecked(await alterReassignments(admin, [{ topic: 'salaries', partition: 0, replicas: null }]))
+  await web.running.snapshot.refresh()
+  const [ops, mover] = [await visitor('ops'), await visitor('boss')]
+  await expect(ops.call(moves.setThrottle, { bytesPerSecond: null })).rejects.toMatchObject({
+    code: 'forbidden',
+  })
+  expect((await mover.call(moves.getMoves, {})).throttle).toEqual({ bytesPerSecond: 1024, isWatched: false })
+  await mover.call(moves.setThrottle, { bytesPerSecond: null })
+  expect([await readRate(admin, [1]), await readRate(admin, [2])]).toEqual([5000, null])
 })

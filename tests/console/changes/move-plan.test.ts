@@ -1,5 +1,5 @@
 import { type Layout, type LayoutNode, nodeFinder, planOf } from '../../../console/changes/move-plan.ts'
-import { throttleOf } from '../../../console/changes/throttle.ts'
+import { ratesOf } from '../../../console/changes/throttle.ts'
 import * as fc from '../../support/fast-check.ts'
 
 const node = (id: number, more: Partial<LayoutNode> = {}): LayoutNode => {
@@ -79,11 +79,6 @@ test('the brokers of a node share its throttle, and a broker that is down gets n
     { topic: 't', partition: 0, from: [1, 3], to: [1, 2] },
     { topic: 't', partition: 1, from: [1, 3], to: [1, 1002] },
   ]
-  const throttled = throttleOf(moves, [node(1), node(2), node(3, { running: [] })], 100)
-  expect(throttled.map(({ name, values }) => [name, ...values.values()].join(' '))).toEqual([
-    '1 100 100',
-    '2 50 50',
-    '1002 50 50',
-    't 0:1,0:3,1:1,1:3 0:2,1:1002',
-  ])
+  const rates = ratesOf(moves, [node(1), node(2), node(3, { running: [] })], 100)
+  expect(Object.fromEntries(rates)).toEqual({ 1: [100, 100], 2: [50, 50], 1002: [50, 50] })
 })

@@ -1,7 +1,13 @@
 /** The changes that must work on our brokers and on Apache Kafka's. The cluster has the nodes 1 and 2, and no authorizer. */
 import { randomBytes } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 
-import { alterConfigs } from '../../../client/admin/configs.ts'
+import {
+  alterConfigs,
+  changesOf,
+  type ConfigResource,
+  describeConfigs,
+} from '../../../client/admin/configs.ts'
 import { alterGroupOffsets, listGroupOffsets } from '../../../client/admin/groups.ts'
 import { alterReassignments, listReassignments } from '../../../client/admin/reassignments.ts'
 import { deleteRecords } from '../../../client/admin/records.ts'
@@ -10,13 +16,15 @@ import { Cluster } from '../../../client/cluster.ts'
 import { Consumer } from '../../../client/consumer/consumer.ts'
 import { allChecked } from '../../../client/errors.ts'
 import { Producer } from '../../../client/producer/producer.ts'
+import { LISTS, RATES } from '../../../common/throttles.ts'
 import { getAccess, getAllowed, setQuota } from '../../../console/api/access.ts'
 import * as changes from '../../../console/api/changes.ts'
 import { produceRecord } from '../../../console/api/messages.ts'
 import * as moves from '../../../console/api/moves.ts'
 import { listAudit } from '../../../console/api/session.ts'
 import { getBrokerSettings, getTopicSettings } from '../../../console/api/settings.ts'
-import { readRate } from '../../../console/changes/throttle.ts'
+import { throttleChanges } from '../../../provision/membership/throttle.ts'
+import { topicsOf } from '../../support/topics-of.ts'
 import { startTestConsole, type TestConsole } from '../../support/test-console.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
@@ -401,9 +409,9 @@ export function changesOn(start: () => Promise<string[]>): void {
     const isUnthrottled = async () =>
       (await state()).throttle === null &&
       (await setting('heavy', 'follower.replication.throttled.replicas'))?.source !== 'topic'
-    async function begin(bytesPerSecond: number): Promise<string> {
-      const { basis } = await web.call(moves.planMoves, { request })
-      await web.call(moves.startMoves, { request, basis, bytesPerSecond })
+    async function begin(bytesPerSecond: number, at = web): Promise<string> {
+      const { basis } = await at.call(moves.planMoves, { request })
+      await at.call(moves.startMoves, { request, basis, bytesPerSecond })
       await waitUntil(
         async () => (await state()).moves.length === 1 && (await state()).throttle !== null,
         'the move shows',
@@ -429,37 +437,130 @@ export function changesOn(start: () => Promise<string[]>): void {
       expect(await replicasOf('heavy')).toEqual([[1]])
     })
 
-    test("a move leaves an operator's list of throttled replicas", async () => {
-      const name = 'leader.replication.throttled.replicas'
-      await alterConfigs(client, [
-        { type: 'topic', name: 'heavy', changes: [{ name, operation: 'set', value: '*' }] },
-      ])
-      await waitUntil(async () => (await setting('heavy', name))?.value === '*', 'the list is set')
-      await begin(1024)
-      await web.call(moves.cancelMoves, { partitions: [{ topic: 'heavy', partition: 0 }] })
-      await waitUntil(isUnthrottled, 'the throttle is gone')
-      expect((await setting('heavy', name))?.value).toBe('*')
-    })
+    describe("with an operator's own throttle", () => {
+      type Settings = Record<string, string | null>
+      const PLACES: ConfigResource[] = [
+        ...['', '1', '2'].map((name) => ({ type: 'broker' as const, name })),
+        { type: 'topic', name: 'heavy' },
+      ]
+      const OWN: Settings[] = [
+        { [RATES[0]]: '9000000000' },
+        { [RATES[0]]: '8000000000' },
+        {},
+        { [LISTS[0]]: '*', [LISTS[1]]: '7:1' },
+      ]
+      const SOURCES = ['DYNAMIC_DEFAULT_BROKER', 'DYNAMIC_BROKER', 'DYNAMIC_BROKER', 'DYNAMIC_TOPIC']
+      /** The rates, lists and notes of each of the PLACES. */
+      const throttles = async (): Promise<Settings[]> =>
+        (await describeConfigs(client, PLACES)).map(({ entries }, at) =>
+          Object.fromEntries(
+            entries
+              .filter(({ name, source }) => name.includes('throttle') && source === `${SOURCES[at]}_CONFIG`)
+              .map(({ name, value }) => [name, value]),
+          ),
+        )
+      const becomes = (wanted: unknown) =>
+        waitUntil(async () => isDeepStrictEqual(await throttles(), wanted), JSON.stringify(wanted), 40_000)
+      const set = async (...all: Settings[]) => {
+        const resources = all.map((settings, at) => ({
+          ...PLACES[at]!,
+          changes: changesOf(Object.entries(settings)),
+        }))
+        allChecked(
+          await alterConfigs(
+            client,
+            resources.filter(({ changes }) => changes.length > 0),
+          ),
+        )
+      }
+      const end = async () =>
+        allChecked(await alterReassignments(client, [{ topic: 'heavy', partition: 0, replicas: null }]))
 
-    test('after a restart of the console, the page offers to remove the throttle', async () => {
-      await begin(1024)
-      await web.restart()
-      await web.allowChanges()
-      allChecked(await alterReassignments(client, [{ topic: 'heavy', partition: 0, replicas: null }]))
-      await shows('heavy')
-      expect((await state()).throttle).toEqual({ bytesPerSecond: 1024, isWatched: false })
-      const shared = {
-        name: 'leader.replication.throttled.rate',
-        operation: 'set',
-        value: '9000000000',
-      } as const
-      allChecked(await alterConfigs(client, [{ type: 'broker', name: '', changes: [shared] }]))
-      await web.call(moves.setThrottle, { bytesPerSecond: null })
-      await waitUntil(isUnthrottled, 'the throttle is gone')
-      await waitUntil(
-        async () => (await readRate(client, [1, 2], true)) === 9e9,
-        'only the rate for all brokers stays',
-      )
+      /** Sets a throttle as add-node does. Returns the function that removes it as add-node does. */
+      async function command(): Promise<() => Promise<void>> {
+        const run = async (bytesPerSecond?: number, note: Settings = {}) => {
+          const [shared, , , lists] = await throttles()
+          const heavy = topicsOf({ heavy: [[1]] }).topics.get('heavy')!
+          const mapOf = (settings: Settings) => new Map(Object.entries(settings as Record<string, string>))
+          const image = {
+            brokerConfigs: new Map([['', mapOf({ ...shared, ...note })]]),
+            topics: new Map([['heavy', { ...heavy, configs: mapOf(lists!) }]]),
+          }
+          const own = bytesPerSecond ? [{ topic: 'heavy', partition: 5, from: [1], to: [2] }] : []
+          const { brokers, topics } = throttleChanges(image, own, bytesPerSecond)!
+          await set(brokers, {}, {}, topics['heavy'] ?? {})
+          return brokers
+        }
+        const written = await run(4096)
+        await waitUntil(async () => (await throttles())[3]![LISTS[1]]!.includes('5:2'), 'the list is set')
+        return async () => void (await run(undefined, written))
+      }
+
+      beforeAll(() => set(...OWN).then(() => becomes(OWN)))
+      afterAll(async () => {
+        await set({ [RATES[0]]: null }, {}, {}, { [LISTS[0]]: null })
+        await web.call(moves.setThrottle, { bytesPerSecond: null })
+        await becomes([{}, {}, {}, {}])
+      })
+
+      test('it is back after a move whose rate has changed', async () => {
+        await begin(1024)
+        await web.call(moves.setThrottle, { bytesPerSecond: 2048 })
+        const rates = { [RATES[0]]: '2048', [RATES[1]]: '2048' }
+        expect((await throttles()).slice(1)).toEqual([
+          rates,
+          rates,
+          { [LISTS[0]]: '*', [LISTS[1]]: '7:1,0:2' },
+        ])
+        await web.call(moves.cancelMoves, { partitions: [{ topic: 'heavy', partition: 0 }] })
+        await becomes(OWN)
+      })
+
+      test('it is back after a move during which the console has restarted', async () => {
+        await begin(1024)
+        await web.restart()
+        await web.allowChanges()
+        await end()
+        await becomes(OWN)
+      }, 60_000)
+
+      test('it is back after a move whose console has gone, and whose rate another console has changed', async () => {
+        const other = await startTestConsole({ bootstrap: client.settings.bootstrap })
+        await other.running.snapshot.refresh()
+        await begin(1024, other)
+        await other.stop()
+        await web.call(moves.setThrottle, { bytesPerSecond: 2048 })
+        await end()
+        await becomes(OWN)
+      })
+
+      test('it is back after a command has begun during a move, and has ended after it', async () => {
+        await begin(1024)
+        const finish = await command()
+        await end()
+        await waitUntil(
+          async () => isDeepStrictEqual((await throttles()).slice(1, 3), OWN.slice(1, 3)),
+          'the rates are back',
+        )
+        expect((await throttles())[3]![LISTS[1]]).toBe('7:1,0:2,5:2')
+        await finish()
+        await becomes(OWN)
+      })
+
+      test("a command's throttle stays until the command removes it, but the page can change the rate", async () => {
+        const finish = await command()
+        const held = await throttles()
+        await expect(begin(1024)).rejects.toMatchObject({ code: 'busy' })
+        expect(await listReassignments(client)).toEqual([])
+        await set({}, {}, {}, { [LISTS[1]]: '7:1,5:2,0:2' })
+        allChecked(await alterReassignments(client, [{ topic: 'heavy', partition: 0, replicas: [2] }]))
+        await web.call(moves.setThrottle, { bytesPerSecond: 1024 })
+        expect((await state()).throttle).toEqual({ bytesPerSecond: 1024, isWatched: true })
+        await end()
+        await becomes([...held.slice(0, 3), { ...held[3], [LISTS[1]]: '7:1,5:2,0:2' }])
+        await finish()
+        await becomes(OWN)
+      })
     })
 
     test('a move ends under a wider throttle, which then goes by itself', async () => {

@@ -1,7 +1,8 @@
 import { warnOfOwnRates } from '../../../provision/membership/hold-copying.ts'
 import type { MetadataImage } from '../../../broker/metadata/image.ts'
 import type { Move } from '../../../common/replica-moves.ts'
-import { throttleChanges, NOTE, rebalanceThrottle } from '../../../provision/membership/throttle.ts'
+import { NOTE } from '../../../common/throttles.ts'
+import { throttleChanges, rebalanceThrottle } from '../../../provision/membership/throttle.ts'
 import { topicsOf } from '../../support/topics-of.ts'
 
 const RATES = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate']
@@ -98,17 +99,20 @@ test('the sending brokers of a node share its rate, and so do the receiving brok
   expect(rates(raising, [1, 2, 3, 1001, 2001, 3001])).toEqual(['900', '900'])
 })
 
-test("equal rates without a note count as an earlier kit's rebalance only while replicas move", () => {
-  const calm = image({}, Object.fromEntries([...RATES, DISK_RATE].map((key) => [key, '5'])))
-  const orders = calm.topics.get('orders')!
-  const topics = new Map([
-    ['orders', { ...orders, partitions: [{ ...orders.partitions[0]!, addingReplicas: [3] }] }],
-  ])
-  expect(Object.keys(throttleChanges({ ...calm, topics }, [], undefined)!.brokers)).toEqual([
-    ...RATES,
-    DISK_RATE,
-  ])
-  expect(throttleChanges(calm, [], undefined)).toBeUndefined()
+test.each([
+  ['with its topics', ',"topics":["orders"]'],
+  ['without its topics', ''],
+])('the note of release 0.6.0 %s is undone', (_, topics) => {
+  const note = `{"rates":{"${RATES[0]}":{"value":"1000","before":null},"${RATES[1]}":{"value":"1000","before":"5"}},"lists":{"orders follower":"0:2"}${topics}}`
+  const before = image({ [FOLLOWERS]: '0:2' }, { [RATES[1]!]: '5' })
+  const now = altered(altered(before, throttleChanges(before, [MOVE], 1000)), {
+    brokers: { [NOTE]: note },
+    topics: {},
+  })
+  expect(throttleChanges(now, [MOVE], 1000)?.brokers[NOTE] ?? note).toBe(
+    note.replace(/}}$/, '},"topics":["orders"]}'),
+  )
+  expect(altered(now, throttleChanges(now, [], undefined))).toEqual(before)
 })
 
 test('a list that another tool gives to another topic during a move stays', () => {

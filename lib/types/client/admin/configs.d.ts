@@ -39,7 +39,7 @@ export interface ConfigChange {
     readonly value?: string;
 }
 /** A value of null deletes the setting. */
-export declare function changesOf(settings: Readonly<Record<string, string | null>>): ConfigChange[];
+export declare function changesOf(settings: Iterable<readonly [string, string | null]>): ConfigChange[];
 export interface ConfigResult extends ConfigResource {
     readonly error: KafkaError | undefined;
 }
