@@ -79,22 +79,17 @@ export function isRebalanceMove(image: Throttled, move: Move): boolean {
   )
 }
 
-/** Returns the rates that single brokers have, by broker. They win over the rates for all brokers. */
-function ownRates({ brokerConfigs }: Pick<Throttled, 'brokerConfigs'>): [number, string[]][] {
-  return [...brokerConfigs].flatMap(([broker, settings]): [number, string[]][] => {
-    const keys = ALL_RATES.filter((key) => settings.has(key))
-    return broker === '' || keys.length === 0 ? [] : [[Number(broker), keys]]
-  })
-}
-
-/** The commands that remove the own rates of running brokers. kafka-reassign-partitions leaves such rates until --verify. */
+/**
+ * The commands that remove the own rates of running brokers, which win over the rates for all brokers.
+ * kafka-reassign-partitions leaves such rates until --verify.
+ */
 export function ownRateRemovals(
   image: Pick<MetadataImage, 'brokers' | 'brokerConfigs'>,
   among: readonly string[] = ALL_RATES,
 ): string[] {
-  return ownRates(image).flatMap(([broker, all]) => {
-    const keys = all.filter((key) => among.includes(key))
-    if (!image.brokers.has(broker) || keys.length === 0) return []
+  return [...image.brokerConfigs].flatMap(([broker, settings]) => {
+    const keys = among.filter((key) => settings.has(key))
+    if (broker === '' || !image.brokers.has(Number(broker)) || keys.length === 0) return []
     return `kafka-configs --alter --entity-type brokers --entity-name ${broker} --delete-config ${keys.join(',')}`
   })
 }
