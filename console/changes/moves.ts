@@ -270,13 +270,13 @@ function checkRoom(snapshot: ClusterSnapshot, node: number, bytes: number, remar
 
 /** The snapshot knows all brokers of each node, running or not. `metadata` says which of them run now. */
 function nodesOf(snapshot: ClusterSnapshot, metadata?: ClusterMetadata): LayoutNode[] {
-  const listed = metadata && new Set(metadata.brokers.map(({ nodeId }) => nodeId))
+  const known = metadata && new Set(metadata.brokers.map(({ nodeId }) => nodeId))
   return snapshot.nodes.map(({ id, rack, brokers }) => ({
     id,
     rack,
     brokers: brokers.map((broker) => broker.id),
     running: brokers
-      .filter((one) => listed?.has(one.id) ?? (one.isListed && one.silence === null))
+      .filter((one) => known?.has(one.id) ?? (one.isListed && one.silence === null))
       .map((one) => one.id),
   }))
 }

@@ -7,6 +7,7 @@
  * It also works the other way round. If brokers run with old values of dynamic settings, they get the new ones through
  * the quorum, so that none needs a restart.
  */
+import { NOTE } from '../../common/throttles.ts'
 import { brokerIdsOf } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { Pending } from '../plan/difference.ts'
@@ -50,6 +51,8 @@ export function lookAtRuntimeSettings(
     const whose = broker === ALL_BROKERS ? 'all brokers' : `broker ${broker}`
     const planned: Settings = host === undefined ? NONE : host.plan.settings
     for (const [key, value] of settings) {
+      // A throttle's note is no setting. `status` reports a throttle that was left.
+      if (key.startsWith(NOTE)) continue
       const wanted = planned.get(key)
       if (value === (wanted ?? defaultText(key)) || (broker === ALL_BROKERS && toldKeys.has(key))) continue
       if (host === undefined || (wanted === undefined && !formerKeys.has(key))) {

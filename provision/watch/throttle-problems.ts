@@ -8,7 +8,7 @@ import { isRebalanceThrottle } from '../membership/throttle.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { isSeen, type ClusterFacts } from './facts.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
-import { run } from '../../diagnosis/steps.ts'
+import { run, say } from '../../diagnosis/steps.ts'
 
 const SIDES = ['leader', 'follower'] as const
 const SHOWN = 3
@@ -45,6 +45,10 @@ export function throttleProblems(
   )
   const names = throttled.slice(0, SHOWN).map(({ name }) => name)
   const more = throttled.length > SHOWN ? ` and ${throttled.length - SHOWN} more` : ''
+  const isOfConsole = brokerConfigs
+    .get('')
+    ?.keys()
+    .some((key) => key.startsWith(`${NOTE}.`))
   const isBehind = throttled.some(({ partitions }) =>
     partitions.some(({ isr, replicas }) => replicas.some((id) => brokers.has(id) && !isr.includes(id))),
   )
@@ -52,7 +56,11 @@ export function throttleProblems(
     {
       kind: 'throttle-left',
       text: `replication of ${names.join(', ')}${more} is throttled to ${Math.min(...rates.map(({ rate }) => rate))} bytes a second, but no replica is being moved`,
-      ...run(`${node.ssh} -- ${quote(removals.join(' && '))}`),
+      ...(isOfConsole
+        ? say(
+            'in the web UI, open Replica moves, and click Remove the throttle. That puts your own rates back',
+          )
+        : run(`${node.ssh} -- ${quote(removals.join(' && '))}`)),
       ...(isBehind && { severity: 'warning' }),
     },
   ]

@@ -141,7 +141,7 @@ function Running({ state: { moves, started, throttle }, reload }: Shown) {
           label="Throttle"
           note={
             throttle &&
-            `for each broker; ${throttle.isWatched ? 'removed at the end' : 'not set by this console'}`
+            `for each broker; ${throttle.isWatched ? 'removed at the end' : 'stays until you remove it'}`
           }
         >
           {throttle ? bytesRate(throttle.bytesPerSecond) : '–'}

@@ -68,3 +68,10 @@ test('a setting of an extra broker is removed at its own port, and that of a for
     /--bootstrap 10.0.1.12:10092 unset --key log.retention.hours --broker 1002$/,
   )
 })
+
+test("a throttle's note is neither removed nor reported", () => {
+  expect(look({ '': { 'brokerkit.throttle': '{}', 'brokerkit.throttle.abc': '' } })).toEqual({
+    pending: [],
+    remarks: [],
+  })
+})

@@ -206,7 +206,13 @@ test('a healthy cluster has no findings', () => {
 
 function withSymptoms(errors: readonly string[], liveBytes = 0, ratio = 0.5, more = {}): ClusterFacts {
   const state = [{ kind: 'groups', entries: 9, bytes: 0, ratio }] as const
-  const throttle = { key: 'producer_byte_rate', limit: 1024, user: 'shop', longestMs: 10 } as const
+  const throttle = {
+    key: 'producer_byte_rate',
+    limit: 1024,
+    entity: [['user', 'shop']],
+    pauseMs: 10,
+    pausesCanary: false,
+  } as const
   const refusals = errors.map((error) => ({
     error,
     address: '10.0.4.7',
@@ -547,6 +553,19 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
       view: viewOf({ entries: { '/config/brokers/<default>': encodeConfigs(REBALANCING) } }),
     }),
     { severity: 'notice', command: 'npm run provision -- rebalance' },
+  ],
+  [
+    'throttle-left',
+    facts(undefined, {
+      view: viewOf({
+        partitions: [{ leader: 1, isr: [1, 2, 3] }],
+        entries: {
+          ...THROTTLED,
+          '/config/brokers/<default>': encodeConfigs(new Map([['brokerkit.throttle.abc', '']])),
+        },
+      }),
+    }),
+    { command: expect.stringContaining('click Remove the throttle') as string },
   ],
   ['throttle-left', throttled([1, 3]), { severity: 'warning' }],
   [
