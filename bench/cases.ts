@@ -1,4 +1,5 @@
 /** The cases of the benchmark, which run against both servers in turn. Their sizes in bytes limit the time of a run. */
+import { counted } from '../common/runtime/words.ts'
 import type { KafkaTools } from '../tests/setup/kafka-tools.ts'
 import {
   consumerPerfTest,
@@ -89,7 +90,7 @@ function produceCase(shape: Shape): Case {
   const { recordBytes, acks, codec, partitions } = shape
   return {
     part: 'produce',
-    name: `${recordBytes} B, acks=${acks}, ${codec}, ${count(partitions, 'partition')}`,
+    name: `${recordBytes} B, acks=${acks}, ${codec}, ${counted(partitions, 'partition')}`,
     partitions,
     run: (scene) => {
       const load = loadOf(shape, scene)
@@ -102,7 +103,7 @@ function kcatProduceCase(part: Part, clients: number, shape: Shape): Case {
   const { recordBytes, acks, partitions } = shape
   return {
     part,
-    name: `kcat ×${clients} produces ${recordBytes} B, acks=${acks}, ${count(partitions, 'partition')}`,
+    name: `kcat ×${clients} produces ${recordBytes} B, acks=${acks}, ${counted(partitions, 'partition')}`,
     partitions,
     run: (scene) => {
       const load = loadOf(shape, scene)
@@ -119,7 +120,7 @@ function consumeCase(part: Part, client: 'perf test' | 'kcat', clients: number, 
   const stored = (scene: Scene): ProduceLoad => loadOf(STORED, { ...scene, scale: scene.scale * share })
   return {
     part,
-    name: `${client}${clients === 1 ? '' : ` ×${clients}`} consumes 1000 B, ${count(partitions, 'partition')}`,
+    name: `${client}${clients === 1 ? '' : ` ×${clients}`} consumes 1000 B, ${counted(partitions, 'partition')}`,
     partitions,
     prepare: async (scene) => void (await producerPerfTest(scene.tools, stored(scene))),
     run: async (scene) => {
@@ -169,7 +170,3 @@ export const CASES: readonly Case[] = [
   consumeCase('connections', 'kcat', 50, 12),
   latencyCase,
 ]
-
-function count(number: number, thing: string): string {
-  return `${number} ${thing}${number === 1 ? '' : 's'}`
-}

@@ -5,6 +5,7 @@
  * turn, with replication factor 3. The CPU time is that of all processes of a cluster, including the quorum.
  * For Apache Kafka, the quorum is part of the three servers. Our cluster has three etcd members besides the brokers.
  */
+import { counted } from '../common/runtime/words.ts'
 import { producerPerfTest } from './clients.ts'
 import type { ContenderName } from './contenders.ts'
 import { type BenchCluster, NODES, startBenchCluster } from './kafka-cluster.ts'
@@ -68,7 +69,7 @@ async function compare(
     for (const name of order) clusters.push(await startBenchCluster(name, options))
     for (const cluster of clusters) await warmUp(cluster, options)
     for (const partitions of PARTITIONS) {
-      const title = `1000 B, acks=all, ${partitions} partition${partitions === 1 ? '' : 's'}`
+      const title = `1000 B, acks=all, ${counted(partitions, 'partition')}`
       if (!title.includes(only)) continue
       for (let round = 1; round <= rounds; round += 1) {
         // A cluster may still be deleting its last topic while the other one is measured. So they take turns at being first.

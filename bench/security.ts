@@ -20,6 +20,7 @@ import { errorName } from '../common/protocol/errors.ts'
 import { Authorizer } from '../broker/security/authorizer.ts'
 import { MIN_ITERATIONS, saltPassword, SCRAM_MECHANISMS } from '../common/security/scram.ts'
 import type { PasswordLogin } from '../common/security/log-in.ts'
+import { counted } from '../common/runtime/words.ts'
 import { testAuthority, type TestLeaf, tlsSettings } from '../tests/support/certificates.ts'
 import { freePorts } from '../tests/support/free-ports.ts'
 import { batchOfTexts } from '../tests/support/records.ts'
@@ -185,7 +186,7 @@ async function compareThroughput(scene: Scene, rounds: number): Promise<ResultLi
       await produceAndConsume(server, 1, scene)
     }
     for (const partitions of PARTITIONS) {
-      const title = `1000 B, acks=all, ${partitions} partition${partitions === 1 ? '' : 's'}`
+      const title = `1000 B, acks=all, ${counted(partitions, 'partition')}`
       if (!title.includes(scene.only)) continue
       for (let round = 1; round <= rounds; round += 1) {
         for (const server of round % 2 === 1 ? servers : servers.toReversed()) {

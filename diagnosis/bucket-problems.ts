@@ -1,7 +1,8 @@
 /** Finds in the brokers' metrics how far the backup in the bucket is behind, and why it fails. */
+import { counted } from '../common/runtime/words.ts'
 import type { Problem } from './known-problems.ts'
 import { samplesOf } from './samples.ts'
-import { ageText, counted, gib, inLine, namesOf } from './words.ts'
+import { ageText, gib, inLine, namesOf } from './words.ts'
 import { fix } from './steps.ts'
 
 /** What the brokers of one node say. Consoles share it and `status --json` prints it, so only add fields. */

@@ -1,10 +1,10 @@
 /** Finds the disks that have damaged records, and the damage that brokers could not repair. */
 import { nodeOfBroker } from '../common/broker-ids.ts'
 import type { Symptoms, UnrepairedDamage } from '../common/runtime/symptoms.ts'
+import { counted, nounFor } from '../common/runtime/words.ts'
 import type { NamedNode, Problem } from './known-problems.ts'
 import { fix, say } from './steps.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
-import { counted } from './words.ts'
 
 /** A disk is reported for this long after its last repair. */
 const REPORTED_MS = 24 * 3_600_000
@@ -70,7 +70,7 @@ function notRepaired(
   const problem: Problem = {
     kind: 'records-damaged',
     names: { topics: [topic] },
-    text: `${brokers.length === 1 ? 'broker' : 'brokers'} ${brokers.join(', ')} cannot repair offsets ${offset} to ${endOffset - 1} of ${topic}-${partition}${more}`,
+    text: `${nounFor(brokers.length, 'broker')} ${brokers.join(', ')} cannot repair offsets ${offset} to ${endOffset - 1} of ${topic}-${partition}${more}`,
     cause: `${file} is damaged: ${damage.problem}.`,
     ...(holders === undefined && {
       why: 'consumers of this replica may get an error, miss records, or get those of aborted transactions.',

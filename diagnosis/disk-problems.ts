@@ -5,10 +5,11 @@
 import type { Config } from '../broker/config/config.ts'
 import { LEAD_ABOVE, reserveBytes } from '../broker/storage/directories/disk-reserve.ts'
 import { PROBE_TOPIC_PREFIX } from '../common/canary.ts'
+import { counted } from '../common/runtime/words.ts'
 import type { Forecast } from './disk-forecast.ts'
 import { MAKE_ROOM, type NamedNode, type Problem } from './known-problems.ts'
 import { sshTo, type Place } from './places.ts'
-import { counted, gib, inLine } from './words.ts'
+import { gib, inLine } from './words.ts'
 import { fix, run, say } from './steps.ts'
 
 export interface LogDisk {

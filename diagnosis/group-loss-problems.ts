@@ -1,8 +1,8 @@
 /** Words for a group that misses records: before retention passes its commit, afterwards, and if it has committed beyond the log. */
+import { counted } from '../common/runtime/words.ts'
 import { describing, MISSED_MS, shownName, spanText, type GroupLimits } from './group-problems.ts'
 import type { Problem } from './known-problems.ts'
 import { fix, say } from './steps.ts'
-import { counted } from './words.ts'
 
 export interface Loss {
   /** The topic of the latest loss. */

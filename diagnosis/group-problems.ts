@@ -1,7 +1,8 @@
 /** Finds consumer groups and share groups that stand still, or fall further and further behind. Lag alone is no problem. */
+import { counted } from '../common/runtime/words.ts'
 import type { Problem } from './known-problems.ts'
 import { fix, type Fix } from './steps.ts'
-import { ageText, counted, inLine, shellWord } from './words.ts'
+import { ageText, inLine, shellWord } from './words.ts'
 
 export interface GroupFacts {
   readonly id: string
@@ -254,7 +255,7 @@ function withoutListener(
 
 export function waitingText(offsets: readonly { readonly lag: number | null }[]): string {
   const records = offsets.reduce((sum, { lag }) => sum + (lag ?? 0), 0)
-  return records === 1 ? '1 record waits' : `${records} records wait`
+  return counted(records, 'record waits', 'records wait')
 }
 
 export function spanText(ms: number): string {

@@ -7,11 +7,12 @@ import {
   WARNED_RATIO,
 } from '../common/runtime/state-kinds.ts'
 import type { Symptoms } from '../common/runtime/symptoms.ts'
+import { counted } from '../common/runtime/words.ts'
 import type { NamedNode, Problem } from './known-problems.ts'
 import type { Place } from './places.ts'
 import { fix, type Fix, say } from './steps.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
-import { counted, inLine } from './words.ts'
+import { inLine } from './words.ts'
 
 type Broker = Pick<Symptoms, 'broker' | 'heap' | 'kept' | 'state'>
 

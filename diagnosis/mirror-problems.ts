@@ -1,10 +1,11 @@
 /** Turns the status of the mirror into problems. All partitions with the same cause share one problem. */
 import type { MirroredTopic, MirrorProblem, MirrorStatus } from '../common/mirror.ts'
+import { counted } from '../common/runtime/words.ts'
 import { spanText } from './group-problems.ts'
 import type { Problem } from './known-problems.ts'
 import { MAX_NAMED_TOPICS } from './partition-problems.ts'
 import { fix, say } from './steps.ts'
-import { counted, inLine } from './words.ts'
+import { inLine } from './words.ts'
 
 const BEHIND_MS = 60_000
 const MAX_CHARS = 1_000

@@ -1,7 +1,7 @@
 /** Counts the partitions that are not healthy, and names the first few of each kind. */
 import { nodeOfBroker } from '../common/broker-ids.ts'
+import { counted, listed, nounFor } from '../common/runtime/words.ts'
 import type { Problem } from './known-problems.ts'
-import { counted } from './words.ts'
 
 export interface PartitionFacts {
   readonly topic: string
@@ -55,7 +55,9 @@ export function replicaProblems(all: readonly PartitionFacts[], members: Members
   ] as const
   const unhealthy = kinds.flatMap(([kind, those, what]): Problem[] => {
     if (those.length === 0) return []
-    return [{ kind, ...listed(those, what, (one) => stateText(one, nodes)), ...awaited(those, members) }]
+    return [
+      { kind, ...ofPartitions(those, what, (one) => stateText(one, nodes)), ...awaited(those, members) },
+    ]
   })
   return [...unhealthy, ...togetherProblem(all, nodes), ...noSpareProblem(all, nodes)]
 }
@@ -68,23 +70,24 @@ function noSpareProblem(all: readonly PartitionFacts[], nodes: readonly number[]
   if (those.length === 0 || nodes.length < 3) return []
   const detail = ({ replicas, minInsync }: PartitionFacts): string =>
     `${replicas.length} replicas, ${Math.min(minInsync, replicas.length)} needed`
-  return [{ kind: 'no-spare-replica', ...listed(those, 'without a spare replica', detail) }]
+  return [{ kind: 'no-spare-replica', ...ofPartitions(those, 'without a spare replica', detail) }]
 }
 
 /** If `names` of a finding about partitions has fewer topics, it has them all. */
 export const MAX_NAMED_TOPICS = 20
 
 /** "3 partitions without a leader: orders-0 (replicas 1, 2, 3; in sync 1), …". */
-export function listed<T extends Pick<PartitionFacts, 'topic' | 'index'>>(
+export function ofPartitions<T extends Pick<PartitionFacts, 'topic' | 'index'>>(
   those: readonly T[],
   what: string,
   detail: (partition: T) => string,
 ): Pick<Problem, 'text' | 'names'> {
-  const shown = those.slice(0, SHOWN)
-  const list = shown.map((one) => `${one.topic}-${one.index} (${detail(one)})`).join(', ')
-  const more = those.length > SHOWN ? ` and ${those.length - SHOWN} more` : ''
+  const list = listed(
+    those.map((one) => `${one.topic}-${one.index} (${detail(one)})`),
+    SHOWN,
+  )
   return {
-    text: `${counted(those.length, 'partition')} ${what}: ${list}${more}`,
+    text: `${counted(those.length, 'partition')} ${what}: ${list}`,
     names: { topics: [...new Set(those.map(({ topic }) => topic))].slice(0, MAX_NAMED_TOPICS) },
   }
 }
@@ -100,7 +103,7 @@ function togetherProblem(all: readonly PartitionFacts[], nodes: readonly number[
     ({ isMoving, replicas }) => !isMoving && nodesOf(replicas, nodes).length < replicas.length,
   )
   if (those.length === 0) return []
-  return [{ kind: 'replicas-on-one-node', ...listed(those, 'with two replicas on one node', together) }]
+  return [{ kind: 'replicas-on-one-node', ...ofPartitions(those, 'with two replicas on one node', together) }]
 }
 
 /**
@@ -124,7 +127,7 @@ function awaited(
   )
   const list = hasExtras
     ? [...names].join(', ')
-    : `${missing.length === 1 ? 'broker' : 'brokers'} ${missing.join(', ')}`
+    : `${nounFor(missing.length, 'broker')} ${missing.join(', ')}`
   return {
     cause: `${list} ${names.size === 1 ? 'is' : 'are'} missing.`,
     command: `recover ${list} as described above; the replicas then catch up by themselves`,

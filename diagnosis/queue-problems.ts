@@ -1,10 +1,11 @@
 /** What only share groups have: a record that holds back the others, dead letters that cannot be written, and discarded records. */
 import { DEAD_LETTER_PREFIX } from '../common/share-groups.ts'
+import { counted } from '../common/runtime/words.ts'
 import { MISSED_MS, shownName, spanText, typedName, waitingText, type GroupLimits } from './group-problems.ts'
 import type { Loss } from './group-loss-problems.ts'
 import type { Problem } from './known-problems.ts'
 import { fix, type Fix } from './steps.ts'
-import { counted, inLine } from './words.ts'
+import { inLine } from './words.ts'
 
 /** A share group in `status`. Null means: not known. */
 export interface QueueStatus {

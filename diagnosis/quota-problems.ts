@@ -1,9 +1,10 @@
 /** Reports each quota that keeps pausing clients. That is only a notice, unless its pauses are longer than clients wait. */
 import { type Quota, STOPPING_PAUSE_MS, type Symptoms } from '../common/runtime/symptoms.ts'
+import { listed } from '../common/runtime/words.ts'
 import { shownName, spanText, typedName } from './group-problems.ts'
 import type { Problem } from './known-problems.ts'
 import { fix } from './steps.ts'
-import { clientOf, listed, sinceText } from './symptom-words.ts'
+import { clientOf, sinceText } from './symptom-words.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
 
 const MAX_PROBLEMS = 20
@@ -16,7 +17,7 @@ export function quotaProblems(brokers: readonly Pick<Symptoms, 'refusals'>[], ta
   return [...byQuota].slice(0, MAX_PROBLEMS).map(([about, paused]): Problem => {
     const stopped = paused.filter(({ throttle }) => throttle && throttle.pauseMs >= STOPPING_PAUSE_MS)
     const cases = stopped.length > 0 ? stopped : paused
-    const whom = `${listed([...new Set(cases.map(clientOf))])} ${sinceText(Math.min(...cases.map(({ sinceMs }) => sinceMs)))}`
+    const whom = `${listed([...new Set(cases.map(clientOf))], 3)} ${sinceText(Math.min(...cases.map(({ sinceMs }) => sinceMs)))}`
     const common = { kind: 'clients-throttled', about } as const
     const throttle = cases[0]!.throttle!
     const quota = `the quota ${throttle.key}=${throttle.limit} of ${entityText(throttle)}`

@@ -8,7 +8,6 @@ import { fix, say } from './steps.ts'
 import {
   causeFrom,
   clientOf,
-  listed,
   logsAt,
   MAX_NAME_CHARS,
   MAX_NAMED,
@@ -18,6 +17,7 @@ import {
 } from './symptom-words.ts'
 import { ageText, inLine, shellWord } from './words.ts'
 import { ERRORS, type ErrorName } from '../common/protocol/errors.ts'
+import { listed } from '../common/runtime/words.ts'
 
 const MAX_PROBLEMS = 20
 
@@ -62,7 +62,7 @@ export function deniedProblems(brokers: readonly RefusalReport[], place: Place, 
       return {
         kind: 'client-refused',
         about: user,
-        text: `User:${user} was not allowed to ${listed([...new Set(rights)])}. The last refusal was ${ageText(cases[0]!.quietMs)} ago, for ${clientOf({ ...cases[0]!, user: undefined })}`,
+        text: `User:${user} was not allowed to ${listed([...new Set(rights)], 3)}. The last refusal was ${ageText(cases[0]!.quietMs)} ago, for ${clientOf({ ...cases[0]!, user: undefined })}`,
         ...adviceFor(cases, place, caller),
       }
     })
@@ -110,8 +110,15 @@ function problemOf(about: string, cases: readonly Case[], place: Place, caller: 
     'refusing',
     ...(shown.api === undefined
       ? []
-      : [listed(all(({ api }) => api)), ...(subjects.length > 0 ? [`for ${listed(subjects)}`] : []), 'from']),
-    listed(all(clientOf)),
+      : [
+          listed(
+            all(({ api }) => api),
+            3,
+          ),
+          ...(subjects.length > 0 ? [`for ${listed(subjects, 3)}`] : []),
+          'from',
+        ]),
+    listed(all(clientOf), 3),
     `${sinceText(cases[0]!.sinceMs)}: ${said}`,
   ].join(' ')
   const doubt =

@@ -1,8 +1,8 @@
 /** Finds the records whose files somebody has removed. Each kind of finding stands once, for all partitions. */
 import type { RemovedRecords, Symptoms } from '../common/runtime/symptoms.ts'
+import { counted, nounFor } from '../common/runtime/words.ts'
 import type { Problem } from './known-problems.ts'
 import { say } from './steps.ts'
-import { counted } from './words.ts'
 
 const RUNBOOK = 'docs/runbooks/removed-files.md'
 const NAMED_RANGES = 3
@@ -58,7 +58,7 @@ function lostRecords(reports: readonly Report[]): Problem {
 function incompleteReplicas(reports: readonly Report[]): Problem {
   const worst = reports[0]!
   const { broker, brokers, state, consumers } = worst
-  const others = `${brokers.length === 1 ? 'broker' : 'brokers'} ${brokers.join(', ')}`
+  const others = `${nounFor(brokers.length, 'broker')} ${brokers.join(', ')}`
   const maySkip = state !== 'copying' && state !== 'no-space'
   const advice =
     state === 'copying'

@@ -55,8 +55,3 @@ export function clientOf(client: Pick<Refused, 'user' | 'clientId' | 'address'>)
 export function quoted(name: string): string {
   return JSON.stringify(inLine(name, MAX_NAME_CHARS))
 }
-
-export function listed(items: readonly string[]): string {
-  const more = items.length - MAX_NAMED
-  return `${items.slice(0, MAX_NAMED).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
-}

@@ -1,8 +1,8 @@
 /** Finds settings of topics that work today, and lose data later. */
+import { counted } from '../common/runtime/words.ts'
 import type { Problem } from './known-problems.ts'
 import { fix } from './steps.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
-import { counted } from './words.ts'
 
 export interface TopicFacts {
   readonly name: string

@@ -6,11 +6,6 @@ export function namesOf(nodes: readonly { readonly id: number }[]): string {
   return ids.length === 1 ? `node ${ids[0]}` : `nodes ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`
 }
 
-/** "1 partition", or "3 partitions". */
-export function counted(count: number, thing: string): string {
-  return `${count} ${thing}${count === 1 ? '' : 's'}`
-}
-
 /** The number of GiB, without the unit: "1.5". */
 export function gib(bytes: number): string {
   return (bytes / 2 ** 30).toFixed(1)

@@ -3094,6 +3094,20 @@ var init_fresh_token = __esm({
   }
 });
 
+// common/runtime/words.ts
+function listed(names, shown2 = 10) {
+  return [names.slice(0, shown2).join(", "), ...restOf(names, shown2)].join(" ");
+}
+function restOf({ length }, shown2) {
+  return length > shown2 ? [`and ${length - shown2} more`] : [];
+}
+var init_words = __esm({
+  "common/runtime/words.ts"() {
+    "use strict";
+    init_node_20();
+  }
+});
+
 // common/security/token-names.ts
 function claimsOf(token) {
   try {
@@ -3106,6 +3120,7 @@ var init_token_names = __esm({
   "common/security/token-names.ts"() {
     "use strict";
     init_node_20();
+    init_words();
   }
 });
 
@@ -8447,6 +8462,7 @@ var Batches = class {
 init_node_20();
 init_errors();
 init_schema();
+init_words();
 
 // client/consumer/group/offsets.ts
 init_node_20();
@@ -9678,7 +9694,7 @@ var Commits = class {
       if (this.isAutomatic && missed.length > 0)
         throw new KafkaError(
           error,
-          `The consumer is closed, but its last commit has failed. ${text} The group may read handled records again: ${listed(missed)}.`
+          `The consumer is closed, but its last commit has failed. ${text} The group may read handled records again: ${offsetsText(missed)}.`
         );
     };
   }
@@ -9689,7 +9705,7 @@ var Commits = class {
     const { progress } = this;
     const advice = progress.isOneByOne ? `${ADVICE2} ${LOOP_MAY_READ_AHEAD}` : ADVICE2;
     const tell = (fate) => warn(
-      `The last records that the application got are not committed yet: ${listed(handled)}. ${fate} ${advice}`
+      `The last records that the application got are not committed yet: ${offsetsText(handled)}. ${fate} ${advice}`
     );
     const { interruption } = progress;
     if (interruption !== void 0) tell(`The group will read them again, because ${interruption}.`);
@@ -9697,7 +9713,7 @@ var Commits = class {
     const found = inHand.map((reader) => this.#noteAt(reader));
     const tries = found.map((note2) => triesIn(note2) + 1);
     const count = Math.min(...tries);
-    const stuck2 = count < MAX_TRIES ? void 0 : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${listed(handled)}. ${ADVICE_IF_STUCK}`;
+    const stuck2 = count < MAX_TRIES ? void 0 : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${offsetsText(handled)}. ${ADVICE_IF_STUCK}`;
     if (stuck2 !== void 0 && found.some(isOwn)) {
       this.stuck = new Error(stuck2);
       return new Map(inHand.map((reader) => [reader, ""]));
@@ -9744,9 +9760,11 @@ var Commits = class {
     return this.#readers.hasInHand(reader) ? { topic, partition, offset: inHand.offset, leaderEpoch: inHand.epoch } : { topic, partition, offset: reader.position, leaderEpoch: reader.epoch };
   }
 };
-function listed(offsets) {
-  const named2 = offsets.slice(0, MAX_NAMED_PARTITIONS).map((one) => `${partitionName(one)} from offset ${one.offset}`);
-  return named2.join(", ") + (offsets.length > named2.length ? `, and ${offsets.length - named2.length} more` : "");
+function offsetsText(offsets) {
+  return listed(
+    offsets.map((one) => `${partitionName(one)} from offset ${one.offset}`),
+    MAX_NAMED_PARTITIONS
+  );
 }
 
 // client/consumer/fetcher.ts
@@ -12523,6 +12541,9 @@ var ACQUIRE_MODES = { batch_optimized: 0, record_limit: 1 };
 var OPEN_SESSION = 0;
 var CLOSE_SESSION = -1;
 
+// client/share/fetcher.ts
+init_words();
+
 // client/share/fetch-plan.ts
 init_node_20();
 var PROBE_MS = 50;
@@ -13676,10 +13697,9 @@ function offsetsOf(locks) {
   return locks.filter(({ record }) => record !== void 0).map(({ firstOffset }) => firstOffset);
 }
 function lossOf({ offsets, error, ...partition }) {
-  const more = offsets.length > 1 ? ` and ${offsets.length - 1} more` : "";
   return new KafkaError(
     error.error,
-    `This consumer has lost offset ${offsets[0]}${more} of ${partitionName(partition)}, which the group may deliver again. ${error.detail ?? `The broker answered ${error.error}.`}`
+    `This consumer has lost offset ${listed(offsets, 1)} of ${partitionName(partition)}, which the group may deliver again. ${error.detail ?? `The broker answered ${error.error}.`}`
   );
 }
 

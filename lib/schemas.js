@@ -92,13 +92,13 @@ var init_format = __esm({
 });
 
 // schemas/formats/members.ts
-function visibleMembers(object, listed) {
+function visibleMembers(object, listed2) {
   const members = Object.entries(object);
   if (!isInstance(object)) return members;
   const getters = gettersOf(Object.getPrototypeOf(object)).filter(
     (name) => !Object.hasOwn(object, name)
   );
-  const names2 = getters.length > 0 ? listed?.() : void 0;
+  const names2 = getters.length > 0 ? listed2?.() : void 0;
   for (const name of getters) if (names2?.has(name)) members.push([name, Reflect.get(object, name)]);
   if (members.length > 0) return members;
   const hasData = "toJSON" in object && typeof object.toJSON === "function" ? hasContent(object.toJSON()) : getters.length > 0 && names2 === void 0;
@@ -227,7 +227,7 @@ function printJson(json2, { indent = 0, sortsNames = false } = {}) {
 }
 function jsonOf(root, listedAt) {
   const path = [];
-  const listed = () => listedAt?.(path);
+  const listed2 = () => listedAt?.(path);
   function inner(value, step) {
     path.push(step);
     const json2 = convert(value);
@@ -246,7 +246,7 @@ function jsonOf(root, listedAt) {
       throw new JsonError(
         `JSON cannot hold ${typeof value === "number" ? value : `a value of the type ${kind}`}.`
       );
-    const entries = kind === "Map" ? value : visibleMembers(value, listed);
+    const entries = kind === "Map" ? value : visibleMembers(value, listed2);
     if (entries === void 0)
       throw new JsonError(
         `The ${path.length === 0 ? "value" : `field ${path.join(".").slice(0, 200)}`} ${HIDDEN_MEMBERS}.`
@@ -5435,9 +5435,9 @@ function casesOf(nodes) {
     if (open.length > MAX_CHOICES)
       throw new DataError(`The schema has more than ${MAX_CHOICES} combinations of anyOf and oneOf.`);
     if (choices !== void 0) continue;
-    const listed = nodes2.find((node) => node.values !== void 0)?.values;
+    const listed2 = nodes2.find((node) => node.values !== void 0)?.values;
     for (const kind of kinds) {
-      const all = listed ? [...listed.values()] : kind === "null" || kind === "boolean" ? [null, false, true] : void 0;
+      const all = listed2 ? [...listed2.values()] : kind === "null" || kind === "boolean" ? [null, false, true] : void 0;
       const values2 = all?.filter((value) => kindOf2(value) === kind && fits2(nodes2, value));
       if (values2?.length !== 0) cases.push({ kind, nodes: nodes2, values: values2 });
     }
@@ -5594,6 +5594,20 @@ var init_codec2 = __esm({
     init_numbers();
     init_validate();
     LONG_NUMBER = /\d[\d.]{15}|\d[eE][+-]?\d{3,}(?:[\s,\]}]|$)/;
+  }
+});
+
+// common/runtime/words.ts
+function listed(names2, shown2 = 10) {
+  return [names2.slice(0, shown2).join(", "), ...restOf(names2, shown2)].join(" ");
+}
+function restOf({ length }, shown2) {
+  return length > shown2 ? [`and ${length - shown2} more`] : [];
+}
+var init_words = __esm({
+  "common/runtime/words.ts"() {
+    "use strict";
+    init_node_20();
   }
 });
 
@@ -5849,9 +5863,11 @@ function kindsOf(node) {
 }
 function lostValues2(reader, values2) {
   const lost = values2.filter((value) => !fits2([reader], value));
-  const shown2 = lost.slice(0, 5).map((value) => printJson(value).slice(0, 60));
   const words2 = lostValues(
-    shown2.join(", ") + (lost.length > shown2.length ? ` and ${lost.length - shown2.length} more values` : "")
+    listed(
+      lost.map((value) => printJson(value).slice(0, 60)),
+      5
+    )
   );
   return lost.length === 0 ? [] : [{ ...words2, path: [], guesses: () => lost.slice(0, 5) }];
 }
@@ -5860,6 +5876,7 @@ var init_compare3 = __esm({
   "schemas/formats/json/compare.ts"() {
     "use strict";
     init_node_20();
+    init_words();
     init_exact_json();
     init_format();
     init_breaks();
@@ -5979,7 +5996,7 @@ var init_compare3 = __esm({
       #object(reader, written, here) {
         const { nodes } = written;
         const breaks = [];
-        const listed = new Set(nodes.flatMap((node) => [...node.properties?.keys() ?? []]));
+        const listed2 = new Set(nodes.flatMap((node) => [...node.properties?.keys() ?? []]));
         const required = new Set(nodes.flatMap((node) => node.required ?? []));
         const inside = (name, found) => ({
           ...found,
@@ -5989,7 +6006,7 @@ var init_compare3 = __esm({
             return found.guesses(examples).map((guess) => new Map(others2).set(name, guess));
           }
         });
-        const names2 = /* @__PURE__ */ new Set([...listed, ...reader.properties?.keys() ?? []]);
+        const names2 = /* @__PURE__ */ new Set([...listed2, ...reader.properties?.keys() ?? []]);
         for (const name of names2) {
           if (breaks.length > MAX_PROBLEMS) break;
           const [readers, writers] = [nodesOfMember(reader, name), membersOf4(nodes, name)];
@@ -5997,7 +6014,7 @@ var init_compare3 = __esm({
           if (inner.length === 0) continue;
           const isClosed = readers.some(isFalse);
           const retold = (words2) => ({ ...inside(name, inner[0]), ...words2, path: [name] });
-          if (!listed.has(name)) {
+          if (!listed2.has(name)) {
             if (!this.#isLenient)
               breaks.push(
                 retold(
@@ -6014,12 +6031,12 @@ var init_compare3 = __esm({
           if (!required.has(name) && defaultOf3(reader.properties?.get(name)) === void 0)
             breaks.push({
               ...here(
-                newlyRequired(name, !listed.has(name) && nodes.some((node) => node.additionalProperties))
+                newlyRequired(name, !listed2.has(name) && nodes.some((node) => node.additionalProperties))
               ),
               path: [name]
             });
         const rest = this.#rest(reader, nodes);
-        const isMap = listed.size === 0 && nodes.some((node) => Object.keys(node.additionalProperties ?? {}).length > 0);
+        const isMap = listed2.size === 0 && nodes.some((node) => Object.keys(node.additionalProperties ?? {}).length > 0);
         if (rest.length > 0 && (!this.#isLenient || isMap)) {
           let unlisted = "other";
           while (names2.has(unlisted)) unlisted += "_";
@@ -6351,12 +6368,12 @@ function readKeywords(node, schema, place, draft, nodeOf) {
       (kind) => types3.includes(kind) || types3.includes("number") && (kind === "integer" || kind === "fraction")
     )
   );
-  const listed = read2(
+  const listed2 = read2(
     "enum",
     listOf2((json2) => json2)
   );
   const constant = read2("const", (json2) => [json2]);
-  const values2 = constant?.filter((value) => listed?.some((other) => keyOf(other) === keyOf(value)) ?? true) ?? listed;
+  const values2 = constant?.filter((value) => listed2?.some((other) => keyOf(other) === keyOf(value)) ?? true) ?? listed2;
   set("values", values2 && new Map(values2.map((value) => [keyOf(value), value])));
   for (const keyword of NUMBER_LIMITS)
     set(
@@ -8127,10 +8144,10 @@ function contextOf(options) {
   }
 }
 function versionsAndCiphersOf(properties) {
-  const listed = (properties.list("ssl.enabled.protocols") ?? []).map((name) => name.toLowerCase());
-  const highest = properties.text("ssl.protocol") === "TLSv1.2" && listed.length === 0 ? "TLSv1.2" : "TLSv1.3";
+  const listed2 = (properties.list("ssl.enabled.protocols") ?? []).map((name) => name.toLowerCase());
+  const highest = properties.text("ssl.protocol") === "TLSv1.2" && listed2.length === 0 ? "TLSv1.2" : "TLSv1.3";
   const enabled = VERSIONS.filter(
-    (version) => listed.length === 0 ? version <= highest : listed.includes(version.toLowerCase())
+    (version) => listed2.length === 0 ? version <= highest : listed2.includes(version.toLowerCase())
   );
   if (enabled.length === 0) throw new import_config_error4.ConfigError(`ssl.enabled.protocols must name ${VERSIONS.join(" or ")}.`);
   const named = properties.list("ssl.cipher.suites") ?? [];
@@ -8347,6 +8364,7 @@ var init_token_names = __esm({
   "common/security/token-names.ts"() {
     "use strict";
     init_node_20();
+    init_words();
   }
 });
 

@@ -1,11 +1,11 @@
 /** Measures how far each partition is behind the source, in offsets and in time. */
 import { LATEST } from '../client/admin/offsets.ts'
 import type { MirrorProblem } from '../common/mirror.ts'
-import { counted } from '../diagnosis/words.ts'
+import { counted, listed } from '../common/runtime/words.ts'
 import { isChangelog } from './application-topics.ts'
 import { isInternal, type Mirror } from './mirror.ts'
 import type { LagSnapshot, PartitionLag, TopicLag } from './notes.ts'
-import { command, listed } from './problems.ts'
+import { command } from './problems.ts'
 import { type Offsets, offsetsOf } from './topic-admin.ts'
 import { lateWrites, lostCopy, unfinishedEnd } from './topic-problems.ts'
 import { hasEnded, isMirrored, type TopicPair, type TopicSnapshot } from './topics.ts'

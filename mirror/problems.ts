@@ -3,11 +3,11 @@ import { partitionName } from '../client/admin/leaders.ts'
 import type { TopicPartition } from '../client/cluster.ts'
 import type { MirrorProblem, MirrorProblemKind } from '../common/mirror.ts'
 import { KafkaError } from '../common/protocol/errors.ts'
+import { listed } from '../common/runtime/words.ts'
 import { shellWord } from '../diagnosis/words.ts'
 
 type ProblemScope = Pick<MirrorProblem, 'topic' | 'partition'>
 
-const LISTED = 10
 const CARE_WITH_ACLS =
   'If the source has allow.everyone.if.no.acl.found=true, an ACL for * locks its other clients out.'
 export const FAIL_OVER_RUNBOOK = 'docs/runbooks/fail-over.md'
@@ -56,13 +56,6 @@ export function deletionOf(topic: string): string {
 
 export function keepOrRecopy(topic: string): string {
   return `To keep the records here: ${command('fail-over', topic)}. To delete them and copy the source's: ${command('resume --recopy', topic)}`
-}
-
-/** "a, b and 12 more" */
-export function listed(names: readonly string[]): string {
-  return (
-    names.slice(0, LISTED).join(', ') + (names.length > LISTED ? ` and ${names.length - LISTED} more` : '')
-  )
 }
 
 export function diverged(scope: TopicPartition, offset: number): MirrorProblem {

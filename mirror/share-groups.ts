@@ -1,6 +1,7 @@
 /** The mirror does not move the positions of share groups. No API tells which records after its start offset a group has finished. */
+import { listed } from '../common/runtime/words.ts'
 import type { Mirror } from './mirror.ts'
-import { listed, toolHere } from './problems.ts'
+import { toolHere } from './problems.ts'
 import type { Groups } from './sync/group-offsets.ts'
 
 /** A note is one record. */

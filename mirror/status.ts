@@ -1,6 +1,6 @@
 /** Builds the answer to `mirror status` from the measured lag and the reports of all nodes. */
 import type { MirroredTopic, MirrorStatus } from '../common/mirror.ts'
-import { counted } from '../diagnosis/words.ts'
+import { counted } from '../common/runtime/words.ts'
 import { isRepartition } from './application-topics.ts'
 import type { Report } from './commands/reports.ts'
 import { unverifiedGaps } from './copy/gaps.ts'

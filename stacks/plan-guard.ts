@@ -1,4 +1,5 @@
 /** The rule that protects a running cluster: a plan deletes or replaces what the cluster needs only if the operator names it. */
+import { firstLines } from '../common/runtime/words.ts'
 import { isCovered } from '../provision/cluster-file/cidr.ts'
 import { ProvisionError } from '../provision/operator/provision-error.ts'
 
@@ -322,12 +323,11 @@ function idOf(node: string): string {
 function resourceLines(resources: readonly ResourceChange[]): string[] {
   const lines = resources.map(({ address, change: { actions, before } }) => {
     if (isForClients(address, before))
-      return `- close port ${CLIENT_PORT} to ${before!.cidr_ipv4 ?? before!.referenced_security_group_id}`
+      return `close port ${CLIENT_PORT} to ${before!.cidr_ipv4 ?? before!.referenced_security_group_id}`
     const label = before?.name ?? before?.description
-    return `- ${actions.includes('create') ? 'replace' : 'delete'} ${address}${label ? ` (${label})` : ''}`
+    return `${actions.includes('create') ? 'replace' : 'delete'} ${address}${label ? ` (${label})` : ''}`
   })
-  const more = lines.splice(SHOWN_RESOURCES).length
-  return more === 0 ? lines : [...lines, `- and ${more} more`]
+  return firstLines(lines, SHOWN_RESOURCES).map((line) => `- ${line}`)
 }
 
 function nodeAdvice(node: string, leaving: ReadonlySet<string>): string[] {

@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { Metadata } from '../../common/protocol/apis/metadata.ts'
+import { counted } from '../../common/runtime/words.ts'
 import { freePorts } from '../../tests/support/free-ports.ts'
 import { waitUntil } from '../../tests/support/wait-until.ts'
 import { startContender } from '../contenders.ts'
@@ -31,7 +32,7 @@ export interface Server {
 }
 
 export function titleOf(kind: ServerKind): string {
-  return kind === 'kafka' ? 'Apache Kafka' : `${kind} process${kind === 1 ? '' : 'es'}`
+  return kind === 'kafka' ? 'Apache Kafka' : counted(kind, 'process', 'processes')
 }
 
 /** Resolves when all brokers of the server are registered. */

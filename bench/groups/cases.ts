@@ -1,4 +1,5 @@
 /** The cases of the part `groups`. Each one runs against both servers in turn, round after round. */
+import { counted } from '../../common/runtime/words.ts'
 import type { Contender } from '../contenders.ts'
 import type { Measured } from '../measures.ts'
 import { cpuSeconds } from '../process-usage.ts'
@@ -52,7 +53,7 @@ function rebalanceCase(protocol: Protocol, members: number, rounds: number): Gro
 }
 
 function commitCase(partitions: number, connections: number): GroupCase {
-  const name = `commits of ${partitions === 1 ? '1 partition' : `${partitions} partitions`}, ${connections} at once`
+  const name = `commits of ${counted(partitions, 'partition')}, ${connections} at once`
   return {
     name,
     partitions,

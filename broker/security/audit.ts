@@ -10,6 +10,7 @@ import { inPortions, type Steps } from '../../common/protocol/steps.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import type { OnRefused } from '../../common/runtime/symptoms.ts'
+import { firstLines } from '../../common/runtime/words.ts'
 
 /** `maxLines` limits the different lines in a minute. Anybody can cause a failed login, so its limit is lower. */
 const EVENTS = {
@@ -171,8 +172,7 @@ function shortJson(line: object): string {
   return JSON.stringify(line, (_name, value: unknown) => {
     if (typeof value === 'bigint') return String(value)
     if (typeof value === 'string') return shortened(value)
-    if (Array.isArray(value) && value.length > MAX_LIST_ITEMS)
-      return [...value.slice(0, MAX_LIST_ITEMS), `and ${value.length - MAX_LIST_ITEMS} more`]
+    if (Array.isArray(value) && value.length > MAX_LIST_ITEMS) return firstLines(value, MAX_LIST_ITEMS)
     return value
   })
 }

@@ -4,6 +4,7 @@
  */
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { ZERO_UUID } from '../../common/protocol/schema.ts'
+import { listed } from '../../common/runtime/words.ts'
 import { partitionName } from '../admin/leaders.ts'
 import type { Background } from './background.ts'
 import { CommitFailedError, type GroupOffsets, type PartitionOffset } from './group/offsets.ts'
@@ -129,7 +130,7 @@ export class Commits {
       if (this.isAutomatic && missed.length > 0)
         throw new KafkaError(
           error,
-          `The consumer is closed, but its last commit has failed. ${text} The group may read handled records again: ${listed(missed)}.`,
+          `The consumer is closed, but its last commit has failed. ${text} The group may read handled records again: ${offsetsText(missed)}.`,
         )
     }
   }
@@ -142,7 +143,7 @@ export class Commits {
     const advice = progress.isOneByOne ? `${ADVICE} ${LOOP_MAY_READ_AHEAD}` : ADVICE
     const tell = (fate: string): void =>
       warn(
-        `The last records that the application got are not committed yet: ${listed(handled)}. ${fate} ${advice}`,
+        `The last records that the application got are not committed yet: ${offsetsText(handled)}. ${fate} ${advice}`,
       )
     const { interruption } = progress
     if (interruption !== undefined) tell(`The group will read them again, because ${interruption}.`)
@@ -153,7 +154,7 @@ export class Commits {
     const stuck =
       count < MAX_TRIES
         ? undefined
-        : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${listed(handled)}. ${ADVICE_IF_STUCK}`
+        : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${offsetsText(handled)}. ${ADVICE_IF_STUCK}`
     // Earlier programs may have failed, so this one gets its chance. But a program that repeats the job may never end.
     if (stuck !== undefined && found.some(isOwn)) {
       this.stuck = new Error(stuck)
@@ -211,11 +212,9 @@ export class Commits {
   }
 }
 
-function listed(offsets: readonly PartitionOffset[]): string {
-  const named = offsets
-    .slice(0, MAX_NAMED_PARTITIONS)
-    .map((one) => `${partitionName(one)} from offset ${one.offset}`)
-  return (
-    named.join(', ') + (offsets.length > named.length ? `, and ${offsets.length - named.length} more` : '')
+function offsetsText(offsets: readonly PartitionOffset[]): string {
+  return listed(
+    offsets.map((one) => `${partitionName(one)} from offset ${one.offset}`),
+    MAX_NAMED_PARTITIONS,
   )
 }

@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { ACKNOWLEDGE } from '../../common/share-groups.ts'
+import { listed } from '../../common/runtime/words.ts'
 import { type Address, addressText } from '../address.ts'
 import { partitionName } from '../admin/leaders.ts'
 import { type Background, Bell } from '../consumer/background.ts'
@@ -235,9 +236,8 @@ function offsetsOf(locks: readonly Lock[]): number[] {
 
 /** Says which records the member has lost, and why. */
 export function lossOf({ offsets, error, ...partition }: Required<Acknowledged>): KafkaError {
-  const more = offsets.length > 1 ? ` and ${offsets.length - 1} more` : ''
   return new KafkaError(
     error.error,
-    `This consumer has lost offset ${offsets[0]}${more} of ${partitionName(partition)}, which the group may deliver again. ${error.detail ?? `The broker answered ${error.error}.`}`,
+    `This consumer has lost offset ${listed(offsets, 1)} of ${partitionName(partition)}, which the group may deliver again. ${error.detail ?? `The broker answered ${error.error}.`}`,
   )
 }

@@ -1,4 +1,5 @@
 /** Reads the user and the teams from the claims of a token. Brokers and the console must read them alike. */
+import { listed } from '../runtime/words.ts'
 
 export interface Naming {
   /** Comes before each name, so that one issuer cannot name the users and teams of another. */
@@ -44,8 +45,7 @@ export function namesIn(
 
 /** For a person who is refused: what the provider has sent. */
 export function claimsText(claims: object, { teams }: Names, { teamsClaim }: Naming): string {
-  const more = teams.length > SHOWN_TEAMS ? ` and ${teams.length - SHOWN_TEAMS} more` : ''
-  const found = teams.length === 0 ? 'no team' : `the teams ${teams.slice(0, SHOWN_TEAMS).join(', ')}${more}`
+  const found = teams.length === 0 ? 'no team' : `the teams ${listed(teams, SHOWN_TEAMS)}`
   const ofTeams =
     teamsClaim === undefined ? 'teamsClaim is not set' : `The claim ${teamsClaim} gives ${found}`
   return `${ofTeams}. The token has these claims: ${Object.keys(claims).toSorted().join(', ')}`

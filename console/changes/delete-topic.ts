@@ -4,13 +4,13 @@ import { deleteTopics } from '../../client/admin/topic-changes.ts'
 import type { Cluster, TopicMetadata } from '../../client/cluster.ts'
 import { allChecked } from '../../client/errors.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
-import { counted } from '../../diagnosis/words.ts'
+import { counted, listed } from '../../common/runtime/words.ts'
 import { type DeletePreview, deleteTopic, previewDelete, type Remark } from '../api/changes.ts'
 import { fields, handler, type Handler, Refusal, type Visit } from '../http/handler.ts'
 import type { Context, SnapshotSource } from '../parts.ts'
 import { readersOf, sizeOf, sumOf } from '../snapshot/totals.ts'
 import { readSettings } from './settings.ts'
-import { basisOf, isKafkaError, NAME, outOfDate, readTopic, someOf, SOON } from './support.ts'
+import { basisOf, isKafkaError, NAME, outOfDate, readTopic, SOON } from './support.ts'
 import { fileRemarks, UNSEEN_GROUPS } from './topic-remarks.ts'
 
 /** A topic counts as written to if it has a record of this age. */
@@ -24,7 +24,7 @@ export function deleteTopicHandlers({ settings, clock }: Context, snapshot: Snap
       const active = use.readers.filter(({ members }) => members > 0).map(({ id }) => id)
       const remarks: Remark[] = []
       if (active.length > 0) {
-        const text = `${counted(active.length, 'group')} still ${active.length === 1 ? 'reads' : 'read'} this topic: ${someOf(active)}.`
+        const text = `${counted(active.length, 'group')} still ${active.length === 1 ? 'reads' : 'read'} this topic: ${listed(active, 3)}.`
         remarks.push(
           { level: 'danger', text },
           {

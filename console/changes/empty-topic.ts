@@ -1,14 +1,14 @@
 /** Deletes the records of a topic. The topic, its settings and the offsets of its groups stay. */
+import { counted, listed } from '../../common/runtime/words.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import { deleteRecords } from '../../client/admin/records.ts'
 import type { Cluster, TopicMetadata } from '../../client/cluster.ts'
 import { allChecked } from '../../client/errors.ts'
-import { counted } from '../../diagnosis/words.ts'
 import { emptyTopic, previewEmpty, type Remark } from '../api/changes.ts'
 import { fields, handler, type Handler, Refusal } from '../http/handler.ts'
 import type { SnapshotSource } from '../parts.ts'
 import { visibleValues } from './settings.ts'
-import { listOf, NAME, OFFSET, outOfDate, readTopic, someOf, SOON, sum } from './support.ts'
+import { listOf, NAME, OFFSET, outOfDate, readTopic, SOON, sum } from './support.ts'
 import { UNSEEN_GROUPS } from './topic-remarks.ts'
 
 export function emptyTopicHandlers(snapshot: SnapshotSource): Handler[] {
@@ -38,7 +38,7 @@ export function emptyTopicHandlers(snapshot: SnapshotSource): Handler[] {
       if (behind.length > 0)
         remarks.push({
           level: 'danger',
-          text: `These groups lose records that they have not read: ${someOf(behind)}. Their auto.offset.reset decides where they continue.`,
+          text: `These groups lose records that they have not read: ${listed(behind, 3)}. Their auto.offset.reset decides where they continue.`,
         })
       const undecided = sum(all.ends) - sum(ends)
       if (undecided > 0)
@@ -81,7 +81,10 @@ export function emptyTopicHandlers(snapshot: SnapshotSource): Handler[] {
         if (failed.length === ends.length && !error.retriable) throw error
         throw new Refusal(
           'kafka',
-          `The brokers have emptied ${ends.length - failed.length} of ${counted(ends.length, 'partition')}. These may still have their records: ${someOf(failed.map(({ partition }) => String(partition)))}. Try again. ${error.text}`,
+          `The brokers have emptied ${ends.length - failed.length} of ${counted(ends.length, 'partition')}. These may still have their records: ${listed(
+            failed.map(({ partition }) => String(partition)),
+            3,
+          )}. Try again. ${error.text}`,
         )
       },
     ),

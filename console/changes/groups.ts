@@ -1,9 +1,9 @@
 /** Resets or deletes the offsets of a group, and deletes an empty group. */
+import { counted, listed } from '../../common/runtime/words.ts'
 import * as admin from '../../client/admin/groups.ts'
 import { partitionName } from '../../client/admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import type { Cluster, TopicPartition } from '../../client/cluster.ts'
-import { counted } from '../../diagnosis/words.ts'
 import {
   deleteGroup,
   deleteOffsets,
@@ -19,18 +19,7 @@ import {
 import { fields, handler, type Handler, Refusal, type Visit } from '../http/handler.ts'
 import type { SnapshotSource } from '../parts.ts'
 import { consumerGroupCalls, type GroupCalls, shareGroupCalls } from './group-calls.ts'
-import {
-  ID,
-  isKafkaError,
-  listOf,
-  NAME,
-  OFFSET,
-  orNull,
-  outOfDate,
-  readTopic,
-  someOf,
-  SOON,
-} from './support.ts'
+import { ID, isKafkaError, listOf, NAME, OFFSET, orNull, outOfDate, readTopic, SOON } from './support.ts'
 
 /** Kafka allows the empty id. */
 const GROUP = { ...NAME, minLength: 0 }
@@ -123,10 +112,10 @@ async function preview(group: GroupCalls, request: ResetRequest): Promise<ResetP
   if (silent.length > 0)
     remarks.push({
       level: 'warning',
-      text: `The reset leaves out ${someOf(silent)}, because no leader answers.`,
+      text: `The reset leaves out ${listed(silent, 3)}, because no leader answers.`,
     })
   if (uncommitted.length > 0) {
-    const text = `The reset leaves out ${someOf(uncommitted)}, because the group has no offset there to shift.`
+    const text = `The reset leaves out ${listed(uncommitted, 3)}, because the group has no offset there to shift.`
     remarks.push({ level: 'warning', text })
   }
   return { rows, members: members.length, remarks }
@@ -209,7 +198,7 @@ async function reset(group: GroupCalls, offsets: readonly OffsetChange[]): Promi
   if (failed.length < offsets.length)
     throw new Refusal(
       'kafka',
-      `Only ${offsets.length - failed.length} of ${offsets.length} offsets were written. The brokers refused ${someOf(failed.map(partitionName))}: ${error.text}`,
+      `Only ${offsets.length - failed.length} of ${offsets.length} offsets were written. The brokers refused ${listed(failed.map(partitionName), 3)}: ${error.text}`,
     )
   // This is the coordinator's answer if a member has joined in the last moment.
   if (error.error === 'UNKNOWN_MEMBER_ID') await refuseActive(group)
@@ -252,5 +241,5 @@ async function refuseActive(group: GroupCalls): Promise<void> {
 
 function activeText(members: Members): string {
   const clients = new Set(members.map(({ clientId, host }) => `${clientId} at ${host.replace(/^\//, '')}`))
-  return `The group has ${counted(members.length, 'active member')}: ${someOf([...clients])}. Stop its consumers first.`
+  return `The group has ${counted(members.length, 'active member')}: ${listed([...clients], 3)}. Stop its consumers first.`
 }

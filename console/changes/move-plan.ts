@@ -1,10 +1,9 @@
 /** Plans moves of replicas, as pure functions. Each plan chooses nodes first, so no node gets two replicas of a partition. */
 import { Counts, leastOf, type Move, movesOff, movesOnto, type Topics } from '../../common/replica-moves.ts'
-import { counted } from '../../diagnosis/words.ts'
+import { counted, listed } from '../../common/runtime/words.ts'
 import type { Remark } from '../api/changes.ts'
 import type { MoveRequest } from '../api/moves.ts'
 import { Refusal } from '../http/handler.ts'
-import { someOf } from './support.ts'
 
 export interface Layout {
   readonly nodes: readonly LayoutNode[]
@@ -143,7 +142,10 @@ function findNode({ nodes }: Layout, id: number): LayoutNode {
   if (node !== undefined) return node
   throw new Refusal(
     'missing',
-    `The cluster has no node ${id}, only ${someOf(nodes.map((one) => String(one.id)))}.`,
+    `The cluster has no node ${id}, only ${listed(
+      nodes.map((one) => String(one.id)),
+      3,
+    )}.`,
   )
 }
 

@@ -5,7 +5,8 @@ import { alterReassignments, listReassignments } from '../../client/admin/reassi
 import type { Cluster, ClusterMetadata } from '../../client/cluster.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { type Move, newBrokers } from '../../common/replica-moves.ts'
-import { counted, gib } from '../../diagnosis/words.ts'
+import { counted, listed } from '../../common/runtime/words.ts'
+import { gib } from '../../diagnosis/words.ts'
 import type { Remark } from '../api/changes.ts'
 import {
   cancelMoves,
@@ -34,7 +35,6 @@ import {
   outOfDate,
   readTopic,
   REPLICAS,
-  someOf,
   SOON,
   sum,
 } from './support.ts'
@@ -138,7 +138,7 @@ export function moveHandlers({ clock }: Context, snapshot: SnapshotSource, throt
       fields({ partitions: listOf(fields({ topic: NAME, partition: ID }), 1) }),
       ({ partitions }, visit) =>
         throttle.inTurn(async () => {
-          const target = `replicas of ${someOf(partitions.map(partitionName))}`
+          const target = `replicas of ${listed(partitions.map(partitionName), 3)}`
           visit.audit({ target })
           const cluster = visit.cluster()
           const chosen = new Set(partitions.map(partitionName))
@@ -226,7 +226,7 @@ async function makePlan(
 
   const offline = planned.moves.filter(({ topic, partition }) => topics.get(topic)![partition]!.leaderId < 0)
   if (offline.length > 0) {
-    const text = `No replica of ${someOf(offline.map(partitionName))} can be copied until a leader is back. The move waits for that.`
+    const text = `No replica of ${listed(offline.map(partitionName), 3)} can be copied until a leader is back. The move waits for that.`
     remarks.push({ level: 'warning', text })
   }
   const resized = planned.moves.find(({ from, to }) => from.length !== to.length)
@@ -342,6 +342,6 @@ function refuseFailed(results: readonly PartitionResult<object>[], deed: string)
   if (failed.length === results.length) throw error
   throw new Refusal(
     'kafka',
-    `Only ${results.length - failed.length} of ${results.length} partitions ${deed}. The brokers refused ${someOf(failed.map(partitionName))}: ${error.text}`,
+    `Only ${results.length - failed.length} of ${results.length} partitions ${deed}. The brokers refused ${listed(failed.map(partitionName), 3)}: ${error.text}`,
   )
 }

@@ -47,8 +47,3 @@ export function isKafkaError(error: unknown, ...names: KafkaError['error'][]): e
 export function sum(numbers: readonly (number | null)[]): number {
   return numbers.reduce<number>((total, one) => total + (one ?? 0), 0)
 }
-
-/** "a, b, c and 4 more". */
-export function someOf(names: readonly string[]): string {
-  return names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '')
-}

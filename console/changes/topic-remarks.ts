@@ -1,6 +1,6 @@
 /** Says what a change of a topic will do to its records and clients. The functions are pure. */
 import { asTyped } from '../../common/runtime/as-typed.ts'
-import { counted } from '../../diagnosis/words.ts'
+import { counted, nounFor } from '../../common/runtime/words.ts'
 import { managedFileAt, type Remark, type TopicChange } from '../api/changes.ts'
 import type { ConsoleSettings } from '../settings.ts'
 
@@ -146,7 +146,7 @@ export function fileRemarks(
 
 function amountText(records: number | null): string {
   if (records === null) return ''
-  return ` The topic has ${records === 0 ? 'no such record' : `about ${records.toLocaleString('en')} such record${records === 1 ? '' : 's'}`} now.`
+  return ` The topic has ${records === 0 ? 'no such record' : `about ${records.toLocaleString('en')} such ${nounFor(records, 'record')}`} now.`
 }
 
 function hasPolicy(values: Values, policy: string): boolean {

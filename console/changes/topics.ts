@@ -8,7 +8,7 @@ import type { Cluster, TopicMetadata } from '../../client/cluster.ts'
 import { allChecked, checked } from '../../client/errors.ts'
 import { CreatePartitions } from '../../common/protocol/apis/create-partitions.ts'
 import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
-import { counted } from '../../diagnosis/words.ts'
+import { counted } from '../../common/runtime/words.ts'
 import {
   alterTopic,
   createTopic,

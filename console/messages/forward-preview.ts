@@ -1,6 +1,6 @@
 /** Finds the records that would go to another topic, and says what would go wrong there. */
+import { counted, listed } from '../../common/runtime/words.ts'
 import type { Cluster } from '../../client/cluster.ts'
-import { counted } from '../../diagnosis/words.ts'
 import type { Remark } from '../api/changes.ts'
 import {
   type ForwardPreview,
@@ -12,7 +12,7 @@ import {
 } from '../api/messages.ts'
 import { mayDo } from '../changes/allowed.ts'
 import { visibleValues } from '../changes/settings.ts'
-import { someOf, SOON } from '../changes/support.ts'
+import { SOON } from '../changes/support.ts'
 import { checkTarget } from './forward.ts'
 import type { Read } from './jobs.ts'
 import { findTopic, notAllowed } from './topic.ts'
@@ -107,7 +107,10 @@ export async function previewOf(
     [
       problems.length,
       'warning',
-      `This leaves out the partitions that cannot be read: ${someOf(problems.map(({ partition }) => String(partition)))}.`,
+      `This leaves out the partitions that cannot be read: ${listed(
+        problems.map(({ partition }) => String(partition)),
+        3,
+      )}.`,
     ],
     [
       stop !== 'end',

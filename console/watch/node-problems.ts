@@ -1,4 +1,5 @@
 /** Puts together what Kafka's protocol and the consoles say of the nodes, and finds the problems of nodes, quorum and controller. */
+import { counted } from '../../common/runtime/words.ts'
 import { stallProblems } from '../../diagnosis/disk-problems.ts'
 import type { NamedNode, Problem } from '../../diagnosis/known-problems.ts'
 import { nodeProblems } from '../../diagnosis/node-problems.ts'
@@ -11,7 +12,7 @@ import {
 } from '../../diagnosis/quorum-problems.ts'
 import type { ToolTarget } from '../../diagnosis/tool-options.ts'
 import { unreadableSchemas } from '../../diagnosis/schema-problems.ts'
-import { counted, inLine, namesOf } from '../../diagnosis/words.ts'
+import { inLine, namesOf } from '../../diagnosis/words.ts'
 import type { NodeSnapshot, ClusterSnapshot } from '../snapshot/snapshot.ts'
 import type { NodeReport } from './own-node.ts'
 import { readinessProblems } from '../../diagnosis/readiness.ts'

@@ -1,8 +1,9 @@
 /** Finds the problems of partitions. Changes of leaders show only from one snapshot to the next, so it remembers them for a while. */
 import { nodeOfBroker } from '../../common/broker-ids.ts'
+import { counted } from '../../common/runtime/words.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
-import { listed, replicaProblems, type PartitionFacts } from '../../diagnosis/partition-problems.ts'
-import { counted, namesOf } from '../../diagnosis/words.ts'
+import { ofPartitions, replicaProblems, type PartitionFacts } from '../../diagnosis/partition-problems.ts'
+import { namesOf } from '../../diagnosis/words.ts'
 import type { PartitionSnapshot, ClusterSnapshot, TopicSnapshot } from '../snapshot/snapshot.ts'
 import type { Memory } from './memory.ts'
 import { isCurrent, type Scene } from './node-problems.ts'
@@ -147,7 +148,9 @@ export class PartitionWatch {
   #uncleanProblems({ nodes, nowMs }: Scene): Problem[] {
     if (this.#unclean !== undefined && Math.abs(nowMs - this.#unclean.atMs) < UNCLEAN_MS) {
       const what = 'with a new leader that was not in sync'
-      return [{ ...UNCLEAN, ...listed(this.#unclean.elections, what, ({ leader }) => `broker ${leader}`) }]
+      return [
+        { ...UNCLEAN, ...ofPartitions(this.#unclean.elections, what, ({ leader }) => `broker ${leader}`) },
+      ]
     }
     const node = nodes.find(({ report }) => (report?.uncleanAgoMs ?? Infinity) < UNCLEAN_MS)
     return node === undefined

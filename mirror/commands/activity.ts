@@ -5,9 +5,9 @@ import { LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import { describeProducers, listTransactions, type ProducerState } from '../../client/admin/transactions.ts'
 import type { TopicPartition } from '../../client/cluster.ts'
 import type { MirrorProblem } from '../../common/mirror.ts'
-import { counted } from '../../diagnosis/words.ts'
+import { counted, listed } from '../../common/runtime/words.ts'
 import type { Mirror } from '../mirror.ts'
-import { atSource, CopyError, listed, problem, sourceError } from '../problems.ts'
+import { atSource, CopyError, problem, sourceError } from '../problems.ts'
 import { membersOf } from '../readers.ts'
 import {
   type ByGroup,

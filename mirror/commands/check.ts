@@ -1,10 +1,10 @@
 /** Says beforehand what a mirror would copy, what it needs, and what stays behind. It changes nothing. */
 import { listGroups } from '../../client/admin/groups.ts'
 import { ZERO_UUID } from '../../common/protocol/schema.ts'
-import { counted } from '../../diagnosis/words.ts'
+import { counted, listed } from '../../common/runtime/words.ts'
 import { neededTopics } from '../application-topics.ts'
 import { isInternal, matcherOf } from '../mirror.ts'
-import { addListed, atSource, distinct, listed, sourceError } from '../problems.ts'
+import { addListed, atSource, distinct, sourceError } from '../problems.ts'
 import { shareGroupsIn, unmovedRemarks } from '../share-groups.ts'
 import { filterOffsets, mustSeeAllGroups, readGroups } from '../sync/group-offsets.ts'
 import { syncTopics, type TopicPlan } from '../sync/topics.ts'

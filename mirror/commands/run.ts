@@ -1,8 +1,9 @@
 /** Runs one command. It needs only Kafka's protocol, so it works on any node. */
 import { ConfigError } from '../../common/properties/config-error.ts'
+import { listed } from '../../common/runtime/words.ts'
 import { measureLag } from '../lag.ts'
 import { matcherOf, Mirror } from '../mirror.ts'
-import { listed, toCopyError } from '../problems.ts'
+import { toCopyError } from '../problems.ts'
 import { readTopics } from '../read-topics.ts'
 import { lateReaders } from '../readers.ts'
 import type { MirrorOptions } from '../settings.ts'

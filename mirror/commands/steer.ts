@@ -1,10 +1,11 @@
 /** `pause` and `resume`. */
 import { LATEST } from '../../client/admin/offsets.ts'
 import { ConfigError } from '../../common/properties/config-error.ts'
+import { listed } from '../../common/runtime/words.ts'
 import { shellWord } from '../../diagnosis/words.ts'
 import { measureLag } from '../lag.ts'
 import { type NoteUpdate, postponed } from '../notes.ts'
-import { command as commandText, listed } from '../problems.ts'
+import { command as commandText } from '../problems.ts'
 import { heldChanges, runningNodes } from '../status.ts'
 import { offsetsOf } from '../topic-admin.ts'
 import { standstillAfter } from '../topic-problems.ts'

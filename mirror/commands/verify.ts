@@ -11,7 +11,7 @@ import { type BatchView, splitBatches } from '../../common/protocol/record-batch
 import { decodeRecords } from '../../common/protocol/record-codec.ts'
 import { atOnce } from '../../common/runtime/at-once.ts'
 import { ByteRate } from '../../common/runtime/byte-rate.ts'
-import { counted } from '../../diagnosis/words.ts'
+import { counted, listed } from '../../common/runtime/words.ts'
 import { isRepartition } from '../application-topics.ts'
 import { areEqual, haveOneOrigin, takeBatches } from '../copy/batches.ts'
 import type { Mirror } from '../mirror.ts'
@@ -24,7 +24,6 @@ import {
   diverged,
   isError,
   keepOrRecopy,
-  listed,
   problem,
 } from '../problems.ts'
 import { fetchOne, type Leadership, offsetAt, withLeader } from '../requests.ts'

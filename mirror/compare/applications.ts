@@ -1,9 +1,10 @@
 /** Checks that each application moves as a whole: with its state, its retry topics, and the offsets that match its state. */
+import { listed } from '../../common/runtime/words.ts'
 import { partitionName } from '../../client/admin/leaders.ts'
 import { isChangelog, isConnectConfigs, neededTopics, ownersOf } from '../application-topics.ts'
 import type { Activity } from '../commands/activity.ts'
 import type { CommandContext } from '../commands/context.ts'
-import { command, listed } from '../problems.ts'
+import { command } from '../problems.ts'
 import { filterOffsets, type Groups, offsetLookup } from '../sync/group-offsets.ts'
 import { hasEnded, type LinkedPair, namesOf } from '../topics.ts'
 import type { Difference, Findings } from './compare.ts'

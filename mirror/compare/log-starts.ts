@@ -2,6 +2,7 @@
  * Compares the log start offsets. They rarely match, because retention deletes whole segments, and each cluster rolls its own.
  * So the records that only one cluster has are a difference only if the other cluster's retention does not explain their absence.
  */
+import { listed } from '../../common/runtime/words.ts'
 import { partitionName } from '../../client/admin/leaders.ts'
 import { EARLIEST, listOffsets } from '../../client/admin/offsets.ts'
 import type { Cluster, TopicPartition } from '../../client/cluster.ts'
@@ -9,7 +10,7 @@ import { allChecked } from '../../client/errors.ts'
 import { isChangelog, isRepartition } from '../application-topics.ts'
 import type { CommandContext } from '../commands/context.ts'
 import { matcherOf, type Mirror } from '../mirror.ts'
-import { addListed, atSource, command as commandText, listed, patternOf } from '../problems.ts'
+import { addListed, atSource, command as commandText, patternOf } from '../problems.ts'
 import { type ByGroup, filterOffsets } from '../sync/group-offsets.ts'
 import { logDirsOf, settingsOf } from '../topic-admin.ts'
 import { type LinkedPair, partitionsOf } from '../topics.ts'

@@ -11,9 +11,10 @@
 import { forEachKey } from '../../client/admin/coordinators.ts'
 import { partitionName } from '../../client/admin/leaders.ts'
 import type { LateGroup } from '../../common/mirror.ts'
+import { listed } from '../../common/runtime/words.ts'
 import type { Activity } from '../commands/activity.ts'
 import type { CommandContext } from '../commands/context.ts'
-import { addListed, listed } from '../problems.ts'
+import { addListed } from '../problems.ts'
 import {
   committedByClients,
   filterOffsets,

@@ -2,11 +2,12 @@
  * Judges the gaps that compaction has left in the source's log. A gap may have had the tombstone of a record that is already here.
  * Compaction removes a tombstone no sooner than `delete.retention.ms` after its arrival.
  */
+import { listed } from '../../common/runtime/words.ts'
 import type { TopicPartition } from '../../client/cluster.ts'
 import { allChecked } from '../../client/errors.ts'
 import type { Mirror } from '../mirror.ts'
 import { describes, partitionKey, type PartitionLag } from '../notes.ts'
-import { atSource, command, listed } from '../problems.ts'
+import { atSource, command } from '../problems.ts'
 import type { MirrorStore } from '../store.ts'
 import { wantedSettings } from '../sync/settings.ts'
 import { settingsOf } from '../topic-admin.ts'

@@ -4,10 +4,10 @@ import type { Cluster } from '../../client/cluster.ts'
 import { MIRROR_TOPIC } from '../../common/mirror.ts'
 import { type Acl, ANY_ACL } from '../../common/protocol/acl-codes.ts'
 import { isService } from '../../common/services.ts'
-import { counted } from '../../diagnosis/words.ts'
+import { counted, listed } from '../../common/runtime/words.ts'
 import type { Mirror } from '../mirror.ts'
 import type { CopiedAcl } from '../notes.ts'
-import { CopyError, isError, listed, problem, sourceError } from '../problems.ts'
+import { CopyError, isError, problem, sourceError } from '../problems.ts'
 import { isMirrored, type TopicPair, type TopicSnapshot } from '../topics.ts'
 
 const AT_ONCE = 500

@@ -3,6 +3,7 @@
  *
  * Every part is safe to repeat. If a run ends early, the next one looks again and does the rest.
  */
+import { counted } from '../../common/runtime/words.ts'
 import { audited } from '../hosts/audit.ts'
 import { brokerProblems, quorumProblems } from '../cluster/cluster-view.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
@@ -152,7 +153,7 @@ async function change(
       return changeCompanions(companion.name, due, options, done.changes)
     }
     await onAllHosts(hosts, changes, options, done)
-    result(changes.length === 1 ? '1 change' : `${changes.length} changes`)
+    result(counted(changes.length, 'change'))
   })
 }
 

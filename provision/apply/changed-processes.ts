@@ -4,6 +4,7 @@
  */
 import { brokerIdsOf, nodeOfBroker } from '../../common/broker-ids.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
+import { counted } from '../../common/runtime/words.ts'
 import { replicaCounts } from '../cluster/brokers-of-node.ts'
 import { BROKER_UNIT, CONFIG_FILES } from '../commands/host-layout.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -37,9 +38,7 @@ export function leavingWithReplicas(
     counts
       .filter(([broker]) => after <= before && nodeOfBroker(broker, ids) === id)
       .filter(([broker]) => !brokerIdsOf(id, after).includes(broker))
-      .map(
-        ([broker, count]) => `broker ${broker} on node ${id} has ${count} replica${count === 1 ? '' : 's'}`,
-      ),
+      .map(([broker, count]) => `broker ${broker} on node ${id} has ${counted(count, 'replica')}`),
   )
 }
 

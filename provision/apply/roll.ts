@@ -6,6 +6,7 @@
 import { nodeOfBroker } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
+import { firstLines } from '../../common/runtime/words.ts'
 import { viewCluster, type ClusterView } from '../cluster/cluster-view.ts'
 import { disruptionLines, disruptionsWithout, isUnavoidable, type Disruption } from '../cluster/disruption.ts'
 import { keysRefusal } from '../cluster/topic-keys.ts'
@@ -143,8 +144,7 @@ export function refusal(
   const lines = disruptionLines(found)
   return [
     `node ${nodes} cannot be ${request} without making partitions unavailable:`,
-    ...lines.slice(0, 20).map((line) => `  ${line}`),
-    ...(lines.length > 20 ? [`  and ${lines.length - 20} more`] : []),
+    ...firstLines(lines, 20).map((line) => `  ${line}`),
     'Add replicas (in the web UI, or with kafka-reassign-partitions) and wait until they are in sync, lower a min.insync.replicas that needs all replicas, or pass --accept-unavailable to continue anyway',
   ].join('\n')
 }

@@ -8,6 +8,7 @@
  * Brokers that are too old to run beside the new ones all stop first (release/versions.ts).
  */
 import { parseProperties } from '../../common/properties/properties-file.ts'
+import { nounFor } from '../../common/runtime/words.ts'
 import { carryOut, lookAtAll, type Done } from './apply.ts'
 import { backUpBefore } from '../cluster/backups.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
@@ -225,5 +226,5 @@ function withTheWayOn(error: unknown): unknown {
 }
 
 function nodesText(ids: readonly number[]): string {
-  return `node${ids.length === 1 ? '' : 's'} ${ids.join(', ')}`
+  return `${nounFor(ids.length, 'node')} ${ids.join(', ')}`
 }

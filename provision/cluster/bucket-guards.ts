@@ -1,4 +1,5 @@
 /** Refuses a bucket that a cluster must not get, or must not lose. For hosts and for this machine. */
+import { listed } from '../../common/runtime/words.ts'
 import { isTiered } from '../../broker/bucket/manifest.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { mayWrite, type AskBucket, type Prefix } from '../on-host/bucket-requests.ts'
@@ -52,9 +53,7 @@ export function tieredTopicsIn(
   const enabled = [...(image?.topics.values() ?? [])]
     .filter(({ configs }) => isTiered({ configs: Object.fromEntries(configs) }))
     .map(({ name }) => name)
-  const names = [...new Set([...enabled, ...onDisks])]
-  const more = names.length > LISTED ? ` and ${names.length - LISTED} more` : ''
-  return `${names.slice(0, LISTED).join(', ')}${more}`
+  return listed([...new Set([...enabled, ...onDisks])], LISTED)
 }
 
 /** To be called if the brokers would stop using the bucket at `url`. Throws ProvisionError. */

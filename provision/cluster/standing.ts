@@ -1,4 +1,5 @@
 /** Records what brokers lead and follow before a restart, and finds what is still missing afterwards. */
+import { listed } from '../../common/runtime/words.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { nodeOf } from '../../broker/metadata/nodes.ts'
 import { brokersOfNode, type NodeWithBrokers } from './brokers-of-node.ts'
@@ -111,11 +112,9 @@ export function ledByNode(
 
 /** Descriptions for people. Empty if nothing is missing. */
 export function missingLines(broker: number, { registered, behind, notLed }: Missing): string[] {
-  const list = (names: readonly string[]): string =>
-    `${names.slice(0, 3).join(', ')}${names.length > 3 ? ` and ${names.length - 3} more` : ''}`
   return [
     ...(registered ? [] : [`broker ${broker} is not registered in the quorum`]),
-    ...(behind.length === 0 ? [] : [`broker ${broker} is not in sync yet: ${list(behind)}`]),
-    ...(notLed.length === 0 ? [] : [`broker ${broker} has not regained leadership: ${list(notLed)}`]),
+    ...(behind.length === 0 ? [] : [`broker ${broker} is not in sync yet: ${listed(behind, 3)}`]),
+    ...(notLed.length === 0 ? [] : [`broker ${broker} has not regained leadership: ${listed(notLed, 3)}`]),
   ]
 }

@@ -12,6 +12,7 @@ import { meaningOf } from '../../broker/metadata/keys.ts'
 import type { Entry } from '../../broker/metadata/store.ts'
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import { lossyText } from '../../common/runtime/text-file.ts'
+import { listed, nounFor } from '../../common/runtime/words.ts'
 import { readFile } from '../commands/files.ts'
 import { BROKER_UNIT, CONFIG_FILES } from '../commands/host-layout.ts'
 import { KEYS_FOLDER, parseMasterKeys, readMasterKeys } from '../commands/topic-keys.ts'
@@ -149,8 +150,7 @@ function whatFileLacks(master: string, needed: readonly string[], files?: KeyFil
 
 /** "node 3 cannot use the master key pii of the topic orders: the file pii.key does not exist" */
 export function lackText({ node, master, topics, reason }: KeyLack): string {
-  const more = topics.length > LISTED ? ` and ${topics.length - LISTED} more` : ''
-  const names = `${topics.length === 1 ? 'topic' : 'topics'} ${topics.slice(0, LISTED).join(', ')}${more}`
+  const names = `${nounFor(topics.length, 'topic')} ${listed(topics, LISTED)}`
   return `node ${node} cannot use the master key ${master} of the ${names}: ${reason}`
 }
 

@@ -15,6 +15,7 @@ import { brokerNames, writing } from './local-cluster.ts'
 import type { LocalBroker, LocalCluster } from './local-cluster.ts'
 import { refuseWithoutKeys } from './security-local.ts'
 import { isRunning } from '../../common/runtime/process-identity.ts'
+import { nounFor } from '../../common/runtime/words.ts'
 
 /** Long enough for a slow machine. A broker that has ended is reported at once. */
 const START_TIMEOUT_MS = 90_000
@@ -41,7 +42,7 @@ export async function bringUp(
         brokers.map((broker) => waitUntilListening(cluster, broker, started.get(broker)!, cancel)),
       )
       const pidList = [...started.values()].map(({ process }) => process.pid)
-      result(`${brokerNames(brokers)} (${pidList.length === 1 ? 'pid' : 'pids'} ${pidList.join(', ')})`)
+      result(`${brokerNames(brokers)} (${nounFor(pidList.length, 'pid')} ${pidList.join(', ')})`)
     })
     await progress.step('records', (result) => proveStarted(cluster, started, cancel, result))
     await progress.step('replicas', (result) => waitUntilInSync(cluster, cancel, result))

@@ -22,6 +22,7 @@ import path from 'node:path'
 import { replaceFile, isLeftOf } from '../../common/runtime/replace-file.ts'
 import { readText, withoutHashComments } from '../../common/runtime/text-file.ts'
 import { portOfBroker } from '../../common/broker-ids.ts'
+import { nounFor } from '../../common/runtime/words.ts'
 import { readClientTls, type Route } from '../on-host/broker-route.ts'
 import type { Oauth } from '../cluster-file/oauth.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
@@ -367,5 +368,5 @@ export async function writing<T>(cluster: LocalCluster, work: () => Promise<T>):
 
 /** Returns `broker 1` or `brokers 1, 2`. */
 export function brokerNames(brokers: readonly { readonly id: number }[]): string {
-  return `${brokers.length === 1 ? 'broker' : 'brokers'} ${brokers.map(({ id }) => id).join(', ')}`
+  return `${nounFor(brokers.length, 'broker')} ${brokers.map(({ id }) => id).join(', ')}`
 }

@@ -28,6 +28,7 @@ import { assertPortsFree } from './preflight.ts'
 import { provisionLocal, type ProvisionLocalOptions } from './provision-local.ts'
 import { readImage } from './users-local.ts'
 import { isCanaryFolder } from '../../common/canary.ts'
+import { counted } from '../../common/runtime/words.ts'
 
 /** These partitions are on the disk twice. */
 const MOVED_AT_ONCE = 20
@@ -85,7 +86,7 @@ function restartWith(
   return options.progress.step(`node ${node.id}`, async (result) => {
     await settled(cluster, options)
     await restartBroker(cluster, node, () => writeProcesses(cluster, node, processes), options.cancel)
-    result(`runs ${processes === 1 ? '1 broker' : `${processes} brokers`}`)
+    result(`runs ${counted(processes, 'broker')}`)
   })
 }
 

@@ -35,6 +35,7 @@ import type { Node } from '../hosts/node.ts'
 import { whileRecorded } from '../apply/recorded-run.ts'
 import { withHosts } from '../apply/with-hosts.ts'
 import { movesOff } from '../../common/replica-moves.ts'
+import { firstLines } from '../../common/runtime/words.ts'
 import { moveReplicas, type Moved, type MovingOptions } from './move-replicas.ts'
 import {
   awaitBroker,
@@ -157,7 +158,6 @@ async function refuseTooFew(hosts: readonly Node[], id: number, leaving: Node | 
           hosts.map(({ inventory }) => inventory.id),
         )
   if (tooFew !== undefined || reasons.length > 0) {
-    const more = reasons.length > LISTED ? [`and ${reasons.length - LISTED} more`] : []
     throw new ProvisionError(
       [
         `node ${id} cannot be removed, and nothing was changed:`,
@@ -167,8 +167,7 @@ async function refuseTooFew(hosts: readonly Node[], id: number, leaving: Node | 
           : [
               `If its machine is lost, write the address of an empty machine for it in cluster.yaml. Then: npm run provision -- replace-node --node ${id}`,
             ]),
-        ...reasons.slice(0, LISTED),
-        ...more,
+        ...firstLines(reasons, LISTED),
       ].join('\n  '),
     )
   }

@@ -32,6 +32,7 @@ import { refreshCompanions } from '../apply/companions.ts'
 import { below, whileRecorded } from '../apply/recorded-run.ts'
 import { withHosts, type Away, type ChangingOptions } from '../apply/with-hosts.ts'
 import type { Move } from '../../common/replica-moves.ts'
+import { firstLines } from '../../common/runtime/words.ts'
 import { joinQuorum, learnerAt, prepareNode } from './join-quorum.ts'
 import { peerUrlOf } from './join-settings.ts'
 import { refuseSecondMachine, withoutOtherEmptyNodes } from './other-nodes.ts'
@@ -233,11 +234,9 @@ export function onlyCopies({ topics }: Pick<MetadataImage, 'topics'>, isThere: I
 }
 
 function wouldLose(id: number, lost: readonly string[]): string {
-  const more = lost.length > LISTED ? [`  and ${lost.length - LISTED} more`] : []
   return [
     `only node ${id} had all acknowledged records of these partitions:`,
-    ...lost.slice(0, LISTED).map((name) => `  ${name}`),
-    ...more,
+    ...firstLines(lost, LISTED).map((name) => `  ${name}`),
     `Nothing was changed. Put the disk with its records into the new machine (${LOG_FOLDER}), or give these records up: ` +
       `--accept-data-loss. Each of these partitions then has no leader until you choose one: ${uncleanElection('TOPIC', 'N')}`,
   ].join('\n')

@@ -2,6 +2,7 @@
  * The one check of every change of settings: which values get less safe. It compares the values in effect, because a key can
  * also change through another key, a default, or a value in the quorum. The functions are pure.
  */
+import { listed, nounFor } from '../../common/runtime/words.ts'
 import { loadConfig, type Config } from '../../broker/config/config.ts'
 import { TopicConfig } from '../../broker/config/topic-config.ts'
 import { isDynamicKey } from '../../broker/config/dynamic-settings.ts'
@@ -247,6 +248,5 @@ function whoseText(found: readonly Weakening[], most = MOST_NAMES): string {
   if (found[0]!.topic === undefined) return ''
   const names = [...new Set(found.flatMap(({ topic }) => topic || []))]
   if (names.length === 0) return ', for topics without a value of their own'
-  const more = names.length > most ? ` and ${names.length - most} more` : ''
-  return `, for topic${names.length === 1 ? '' : 's'} ${names.toSorted().slice(0, most).join(', ')}${more}`
+  return `, for ${nounFor(names.length, 'topic')} ${listed(names.toSorted(), most)}`
 }

@@ -8,6 +8,7 @@
  * node has strayed or the quorum was replaced.
  */
 import { isBrokerOf } from '../../common/broker-ids.ts'
+import { listed } from '../../common/runtime/words.ts'
 import { kafkaDirectoryText, MOVE_IN_ADVICE } from '../../broker/storage/directories/kafka-directories.ts'
 
 export interface DirectoryEvidence {
@@ -95,8 +96,7 @@ export function decideOn(evidence: Evidence, isAsked: boolean): Verdict {
   const { wrong, because } = verdict
   if (isAsked || (onlyHere.length === 0 && foreign.every((directory) => originalOf(directory, evidence))))
     return { action: 'set aside', wrong, because, directories: foreign.map(({ path }) => path) }
-  const more = onlyHere.length > MAX_NAMED ? ` and ${onlyHere.length - MAX_NAMED} more` : ''
-  const loss = `No other running node has ${onlyHere.slice(0, MAX_NAMED).join(', ')}${more} in sync, so these partitions may stay offline.`
+  const loss = `No other running node has ${listed(onlyHere, MAX_NAMED)} in sync, so these partitions may stay offline.`
   const advice = [
     verdict.advice,
     `Or move these records into a folder on the same disk, and let the broker copy its partitions from the others: npm run provision -- recover-meta --node ${node} --set-aside`,

@@ -3,8 +3,7 @@ import { isBrokerOf } from '../../common/broker-ids.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { isCanaryFolder } from '../../common/canary.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
-import { counted } from '../../diagnosis/words.ts'
-import { listed } from '../../diagnosis/symptom-words.ts'
+import { counted, listed } from '../../common/runtime/words.ts'
 import { uncleanElection } from '../cluster/disruption.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 
@@ -31,7 +30,10 @@ export async function awaitLeaders(
     if (systemClock.monotonicMs() > deadline)
       throw new ProvisionError(
         [
-          `node ${node} runs again, but has ${counted(offline.length, 'partition')} without a leader: ${listed(offline.map(({ name }) => name))}. No running node has all of their records.`,
+          `node ${node} runs again, but has ${counted(offline.length, 'partition')} without a leader: ${listed(
+            offline.map(({ name }) => name),
+            3,
+          )}. No running node has all of their records.`,
           `What was on its disk is now in ${folders.join(', ')}.`,
           `To keep the records, start the other nodes that had them, or give node ${node} its own disk back.`,
           `Or give them up, one partition at a time: ${uncleanElection(first.topic, first.index, toolOptions)}`,

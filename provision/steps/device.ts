@@ -2,6 +2,7 @@
  * Prepares each data device that the inventory names: encrypts it, creates its file system and mounts it at every boot.
  * Existing data is safe: only an empty device is formatted, no device is mounted over files, and none changes its folder.
  */
+import { nounFor } from '../../common/runtime/words.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { type DataDisk, DISKS_PAGE, disksOf, NO_DEVICE, placeOfFolder } from '../commands/data-disks.ts'
 import * as devices from '../commands/device.ts'
@@ -66,7 +67,7 @@ export function remarksOnRootDisks(
     .map(({ inventory }) => inventory.id)
   if (file.aws !== undefined || ids.length === 0) return []
   return [
-    `node${ids.length === 1 ? '' : 's'} ${ids.join(', ')}: brokerkit does not encrypt ${LOG_FOLDER}, because there is no dataDevice. ` +
+    `${nounFor(ids.length, 'node')} ${ids.join(', ')}: brokerkit does not encrypt ${LOG_FOLDER}, because there is no dataDevice. ` +
       `To encrypt records at rest, see ${ENCRYPTION_PAGE}. To keep it that way, write "encrypt: false" for each of these nodes`,
   ]
 }

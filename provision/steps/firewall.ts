@@ -1,6 +1,7 @@
 /** Finds ports that brokers are about to use, but that a firewall keeps closed. Changes nothing. */
 import path from 'node:path'
 
+import { counted } from '../../common/runtime/words.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { brokersOpenedByStack } from '../cluster-file/inventory.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
@@ -73,7 +74,7 @@ export async function closedForExtraBrokers(
   const opened = await brokersOpenedByStack(file)
   if (opened !== undefined && opened < processes) {
     return (
-      `the security group on AWS has the ports of ${opened} broker${opened === 1 ? '' : 's'} on each node, not of ${processes}. To open ` +
+      `the security group on AWS has the ports of ${counted(opened, 'broker')} on each node, not of ${processes}. To open ` +
       `the others, have "processes: ${processes}" under "broker:" in ${path.basename(file.path)}, and run: npm run deploy`
     )
   }

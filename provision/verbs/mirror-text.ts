@@ -1,7 +1,8 @@
 /** Puts the mirror's reports into words. A long list shows its most important entries. Names from the source stay on one line. */
 import type { LateGroup, MirrorProblem, MirrorStatus } from '../../common/mirror.ts'
 import { formatBytes } from '../../common/units.ts'
-import { ageText, counted, inLine, shellWord } from '../../diagnosis/words.ts'
+import { counted, nounFor } from '../../common/runtime/words.ts'
+import { ageText, inLine, shellWord } from '../../diagnosis/words.ts'
 import type { CheckReport, EndReport, SteerReport, VerifyReport } from '../../mirror/commands/reports.ts'
 import { userProblem } from '../cluster-file/cluster-file.ts'
 import { formatTable } from '../operator/table.ts'
@@ -217,7 +218,7 @@ function timeText(ms: number): string {
 }
 
 function amount(count: number, thing: string): string {
-  return counted(count, thing).replace(/\d+/, number(count))
+  return `${number(count)} ${nounFor(count, thing)}`
 }
 
 function number(value: number): string {

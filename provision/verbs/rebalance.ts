@@ -2,7 +2,7 @@
 import { InvalidArgumentError, Option } from 'commander'
 
 import { formatBytes } from '../../common/units.ts'
-import { counted } from '../../diagnosis/words.ts'
+import { counted } from '../../common/runtime/words.ts'
 import type { Preview } from '../membership/rebalance/preview.ts'
 import type { RebalanceRequest } from '../membership/rebalance/rebalance.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'

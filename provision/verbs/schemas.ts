@@ -1,7 +1,8 @@
 /** `schemas` lists the subjects of the schema registry, imports another registry, and repairs its topic. */
 import { Argument, Option } from 'commander'
 
-import { counted, inLine } from '../../diagnosis/words.ts'
+import { counted } from '../../common/runtime/words.ts'
+import { inLine } from '../../diagnosis/words.ts'
 import type { Registry } from '../../schemas/registry/import.ts'
 import type { Version } from '../../schemas/registry/records.ts'
 import type { Rewritten } from '../../schemas/registry/rewrite.ts'
@@ -128,7 +129,7 @@ async function importFrom(source: Registry, ours: Registry, isTrial: boolean): P
   if (clashes.length > 0)
     throw new ProvisionError(
       [
-        `nothing was imported, because ${clashes.length} ${clashes.length === 1 ? 'version clashes' : 'versions clash'}:`,
+        `nothing was imported, because ${counted(clashes.length, 'version clashes', 'versions clash')}:`,
         ...clashes.slice(0, SHOWN_LINES).map((clash) => `  ${inLine(clash, 500)}`),
         'An id must never mean two schemas. Import into a cluster whose registry has not assigned these ids.',
       ].join('\n'),

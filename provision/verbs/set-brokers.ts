@@ -2,6 +2,7 @@
 import { Argument, InvalidArgumentError, Option } from 'commander'
 
 import { MAX_PROCESSES } from '../../common/broker-ids.ts'
+import { counted } from '../../common/runtime/words.ts'
 import type { BrokerCount, BrokersSet } from '../membership/set-brokers.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
 import type { Progress } from '../operator/progress.ts'
@@ -97,7 +98,7 @@ function summaryOf(
   { processes, moved }: { processes: number; moved: { replicas: number } },
   changed: number,
 ): string {
-  const brokers = processes === 1 ? '1 broker' : `${processes} brokers`
+  const brokers = counted(processes, 'broker')
   return changed === 0
     ? `0 changed: each node runs ${brokers} already`
     : `Each node runs ${brokers} now (${moved.replicas} replicas moved).`

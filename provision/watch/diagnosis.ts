@@ -3,6 +3,7 @@
  * diagnosis/ has the checks that the console shares, and the explanation of each kind of problem. A problem that only follows from another one is left out, so
  * that the first finding is the one to fix first. Equal problems of a node are one finding.
  */
+import { counted } from '../../common/runtime/words.ts'
 import { bucketProblems } from '../../diagnosis/bucket-problems.ts'
 import { connectProblems } from '../../diagnosis/connect-problems.ts'
 import { rackProblems } from '../../diagnosis/rack-problems.ts'
@@ -139,7 +140,9 @@ function tooOldProblems({ nodes }: ClusterFacts): Problem[] {
   )
   if (old.length === 0) return []
   const advice = fix`to upgrade, with a stop of all brokers: [[${UPGRADE_WITH_STOP}]]; for no stop, or for other commands, use ${KIT_BEFORE}: ${TOO_OLD_PAGE}`
-  return [{ kind: 'release-too-old', text: tooOldText(old), ...advice }]
+  // `status` shows only the text.
+  const text = `${tooOldText(old)}. For the ways to upgrade: npm run provision -- upgrade --preview`
+  return [{ kind: 'release-too-old', text, ...advice }]
 }
 
 function hostProblems(node: SeenNode, facts: ClusterFacts): Problem[] {
@@ -278,7 +281,7 @@ function unfinishedRun(facts: ClusterFacts): Problem[] {
 
 function driftProblems({ drift }: ClusterFacts): Problem[] {
   if (drift === null || drift === 0) return []
-  return [{ kind: 'drift', text: `apply would make ${drift === 1 ? '1 change' : `${drift} changes`}` }]
+  return [{ kind: 'drift', text: `apply would make ${counted(drift, 'change')}` }]
 }
 
 /** Finds access that a cluster does not need. These are only notices, because somebody may want it. */

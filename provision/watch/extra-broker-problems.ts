@@ -2,6 +2,7 @@
  * Finds problems of nodes that run several brokers. It looks only at nodes whose first broker serves. Other nodes have one
  * finding for all their brokers.
  */
+import { counted } from '../../common/runtime/words.ts'
 import { BROKER_STEP, brokerIdsOf, processesToRun } from '../../common/broker-ids.ts'
 import { BROKER_UNIT, replicationPort } from '../commands/host-layout.ts'
 import { parseLine, type LogLine } from '../commands/log-line.ts'
@@ -102,7 +103,7 @@ function endedProblem(
     {
       ...common,
       kind: 'extra-broker-missing',
-      text: `${name} does not run, but has ${replicas === 1 ? '1 replica' : `${replicas} replicas`}`,
+      text: `${name} does not run, but has ${counted(replicas ?? 0, 'replica')}`,
       cause: `broker.processes is ${processes} on this node, which does not include this broker.`,
       ...fix`[[${SET_BROKERS} ${processesToRun(node.id, id)}]]; afterwards set-brokers can lower the number again`,
     },

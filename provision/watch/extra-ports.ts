@@ -1,4 +1,5 @@
 /** Checks whether a host reaches the ports through which the extra brokers of the other nodes replicate. */
+import { nounFor } from '../../common/runtime/words.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 import { lookForBlocked } from '../commands/addresses.ts'
@@ -41,5 +42,5 @@ export async function blockedExtraPorts(
 
 /** "port 10092" or "ports 10092, 11092". */
 export function portNames(ports: readonly number[]): string {
-  return `${ports.length === 1 ? 'port' : 'ports'} ${ports.join(', ')}`
+  return `${nounFor(ports.length, 'port')} ${ports.join(', ')}`
 }

@@ -1,6 +1,7 @@
 /** Formats a status for a screen of 80 columns. */
 import { releaseText } from '../release/versions.ts'
 import { formatBytes } from '../../common/units.ts'
+import { counted } from '../../common/runtime/words.ts'
 import { bucketText } from '../../diagnosis/bucket-problems.ts'
 import { nodesText, runningText, worstOf } from '../../diagnosis/connect-problems.ts'
 import { inLine } from '../../diagnosis/words.ts'
@@ -169,9 +170,7 @@ function summary(status: HostsStatus): string[][] {
     ['security', security.mode === null ? 'not known' : MODES[security.mode]],
     [
       'drift',
-      drift === null
-        ? 'not checked (use --drift or plan)'
-        : `apply would make ${drift} ${drift === 1 ? 'change' : 'changes'}`,
+      drift === null ? 'not checked (use --drift or plan)' : `apply would make ${counted(drift, 'change')}`,
     ],
   ]
 }

@@ -4,6 +4,7 @@ import { isReassigned } from '../../broker/metadata/reassignment.ts'
 import { BROKER_UNIT, PORTS, USER } from '../commands/host-layout.ts'
 import { quote } from '../commands/shell.ts'
 import { NOTE } from '../../common/throttles.ts'
+import { listed } from '../../common/runtime/words.ts'
 import { isRebalanceThrottle } from '../membership/throttle.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { isSeen, type ClusterFacts } from './facts.ts'
@@ -43,8 +44,10 @@ export function throttleProblems(
       `sudo -iu ${USER} kafka-configs --bootstrap-server ${server} --alter --entity-type brokers ` +
       `${broker === '' ? '--entity-default' : `--entity-name ${broker}`} --delete-config ${[...own.map(({ key }) => key), ...(brokerConfigs.get(broker)!.has(NOTE) ? [NOTE] : [])].join(',')}`,
   )
-  const names = throttled.slice(0, SHOWN).map(({ name }) => name)
-  const more = throttled.length > SHOWN ? ` and ${throttled.length - SHOWN} more` : ''
+  const names = listed(
+    throttled.map(({ name }) => name),
+    SHOWN,
+  )
   const isOfConsole = brokerConfigs
     .get('')
     ?.keys()
@@ -55,7 +58,7 @@ export function throttleProblems(
   return [
     {
       kind: 'throttle-left',
-      text: `replication of ${names.join(', ')}${more} is throttled to ${Math.min(...rates.map(({ rate }) => rate))} bytes a second, but no replica is being moved`,
+      text: `replication of ${names} is throttled to ${Math.min(...rates.map(({ rate }) => rate))} bytes a second, but no replica is being moved`,
       ...(isOfConsole
         ? say(
             'in the web UI, open Replica moves, and click Remove the throttle. That puts your own rates back',

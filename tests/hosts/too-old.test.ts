@@ -35,9 +35,10 @@ await describeWith(hostsWithEtcd, 'hosts with a release that is too old', (neede
 
   test('status, doctor and the other commands say what to do, and change nothing', async () => {
     const before = await used.trial.invocations(BROKER_UNIT)
-    const exitCodes = { status: 0, doctor: 0, 'upgrade --preview': 0, upgrade: 1, apply: 1, restart: 1 }
+    expect(await run('status')).toMatch(/too old for this brokerkit[^]*upgrade\s+--preview/)
+    const exitCodes = { doctor: 0, 'upgrade --preview': 0, upgrade: 1, apply: 1, restart: 1 }
     for (const [line, exitCode] of Object.entries(exitCodes)) {
-      const said = await run(line, exitCode)
+      const said = (await run(line, exitCode)).replaceAll(/\s+/g, ' ')
       for (const advice of ['npm run provision -- upgrade --accept-unavailable', 'commit 73a5058a'])
         expect([line, said]).toEqual([line, expect.stringContaining(advice)])
     }
@@ -48,7 +49,7 @@ await describeWith(hostsWithEtcd, 'hosts with a release that is too old', (neede
   test('stop and start still work', async () => {
     await run('stop --node 2')
     await run('start --node 2')
-    expect((await used.trial.waitUntilHealthy()).problems).toEqual([])
+    expect(await run('status')).toContain('3 of 3 registered')
   })
 
   test('the advised upgrade stops all brokers first, and keeps each acknowledged record', async () => {

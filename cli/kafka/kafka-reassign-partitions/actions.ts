@@ -1,5 +1,6 @@
 /** The actions of kafka-reassign-partitions. */
 import { KafkaError } from '../../../common/protocol/errors.ts'
+import { nounFor } from '../../../common/runtime/words.ts'
 import { partitionName, type PartitionResult } from '../../../client/admin/leaders.ts'
 import { alterReassignments, listReassignments } from '../../../client/admin/reassignments.ts'
 import type { Cluster, TopicPartition } from '../../../client/cluster.ts'
@@ -16,7 +17,7 @@ import {
 import { place } from './placement.ts'
 import { checkPlan, fileOf, type Plan, readPlan, type ReplicaDir, replicaName } from './plan.ts'
 import { findReplicas, startMoves, type Whereabouts } from './replica-dirs.ts'
-import { plural, Refusal, type Session } from './session.ts'
+import { Refusal, type Session } from './session.ts'
 import { clearThrottles, throttleDirMoves, throttleReplication } from './throttles.ts'
 
 export async function generate(session: Session): Promise<void> {
@@ -82,7 +83,7 @@ export async function execute(session: Session): Promise<void> {
   const results = await alterReassignments(cluster, plan.partitions, { keepReplicationFactor })
   result['started'] = results.filter(({ error }) => !error)
   refuseFailures(results, () => 'Error reassigning partition(s):')
-  say(`Successfully started partition reassignment${plural(results.length)} for ${namesOf(results)}`)
+  say(`Successfully started partition ${nounFor(results.length, 'reassignment')} for ${namesOf(results)}`)
   await moveDirs(session, plan.dirs, timeoutMs)
 }
 
@@ -146,9 +147,10 @@ export async function cancel(session: Session): Promise<void> {
           active.map((one) => ({ ...one, replicas: null })),
         )
   result['cancelled'] = results.filter(({ error }) => !error)
-  refuseFailures(results, (count) => `Error cancelling partition reassignment${plural(count)} for:`)
+  refuseFailures(results, (count) => `Error cancelling partition ${nounFor(count, 'reassignment')} for:`)
   if (active.length === 0) say('None of the specified partition reassignments are active.')
-  else say(`Successfully cancelled partition reassignment${plural(active.length)} for: ${namesOf(active)}`)
+  else
+    say(`Successfully cancelled partition ${nounFor(active.length, 'reassignment')} for: ${namesOf(active)}`)
 
   // A move to the directory where the replica is cancels the move that is under way.
   const found = await findReplicas(cluster, plan.dirs)

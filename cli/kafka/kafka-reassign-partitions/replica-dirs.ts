@@ -1,11 +1,12 @@
 /** Finds the log directories of replicas, and moves replicas to other directories. */
 import { setTimeout as sleep } from 'node:timers/promises'
 
+import { nounFor } from '../../../common/runtime/words.ts'
 import { alterReplicaLogDirs, describeLogDirs } from '../../../client/admin/log-dirs.ts'
 import type { Cluster, TopicPartition } from '../../../client/cluster.ts'
 import { messageOf, ToolError } from '../../failures.ts'
 import { type ReplicaDir, replicaName } from './plan.ts'
-import { plural, Refusal } from './session.ts'
+import { Refusal } from './session.ts'
 
 const PAUSE_MS = 100
 
@@ -65,7 +66,7 @@ export async function startMoves(
     if (waiting.size === 0) return
     if (performance.now() >= deadline)
       throw new Refusal(
-        `Timed out before log directory move${plural(waiting.size)} could be started for: ${[...waiting.keys()].join()}`,
+        `Timed out before log directory ${nounFor(waiting.size, 'move')} could be started for: ${[...waiting.keys()].join()}`,
       )
     await sleep(PAUSE_MS)
   }

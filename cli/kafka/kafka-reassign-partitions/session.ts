@@ -15,7 +15,3 @@ export interface Session {
 
 /** A failure that Kafka's tool prints without "Error:" before it. */
 export class Refusal extends ToolError {}
-
-export function plural(count: number): string {
-  return count === 1 ? '' : 's'
-}

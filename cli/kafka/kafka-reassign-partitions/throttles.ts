@@ -10,10 +10,11 @@ import type { Reassignment } from '../../../client/admin/reassignments.ts'
 import type { Cluster } from '../../../client/cluster.ts'
 import { allChecked } from '../../../client/errors.ts'
 import { ALL_RATES, DISK_RATE, LISTS, RATES } from '../../../common/throttles.ts'
+import { nounFor } from '../../../common/runtime/words.ts'
 import type { PlacedPartition } from '../../partitions.ts'
 import { inHashOrder, stringHash } from '../../text/hash-order.ts'
 import type { Plan } from './plan.ts'
-import { plural, type Session } from './session.ts'
+import { type Session } from './session.ts'
 
 type Change = ConfigResource & { readonly changes: readonly ConfigChange[] }
 
@@ -71,13 +72,13 @@ export async function clearThrottles({ cluster, say, warn }: Session, { partitio
     [...new Set([...running, ...partitions.flatMap(({ replicas }) => replicas)])],
     Number,
   )
-  say(`Clearing broker-level throttles on broker${plural(ids.length)} ${ids.join()}`)
+  say(`Clearing broker-level throttles on ${nounFor(ids.length, 'broker')} ${ids.join()}`)
   await change(cluster, onBrokers(cluster, ids, ALL_RATES, null))
   for (const id of ids.filter((one) => !running.includes(one)))
     warn(`Broker ${id} is not running, so it keeps its throttles. Run --verify when it is back.`)
 
   const topics = inHashOrder([...new Set(partitions.map(({ topic }) => topic))], stringHash)
-  say(`Clearing topic-level throttles on topic${plural(topics.length)} ${topics.join()}`)
+  say(`Clearing topic-level throttles on ${nounFor(topics.length, 'topic')} ${topics.join()}`)
   await change(
     cluster,
     topics.map((name) => ({ type: 'topic', name, changes: changesOf(LISTS.map((key) => [key, null])) })),

@@ -1,4 +1,5 @@
 /** The slot says nothing of migrations. Two looks at the catalog show whether one has changed rows without events. */
+import { listed } from '../../../common/runtime/words.ts'
 import { type ListedTable, rowKeySql } from './catalog.ts'
 import { AND } from './drift.ts'
 import { fullName } from './names.ts'
@@ -216,8 +217,10 @@ function changedKeys(before: Shape, now: Shape): (readonly [old: ColumnShape | u
 
 /** A user who confirms the loss of one partition must see that of another. */
 function namesOf(oids: readonly string[], { names }: Shape): string {
-  const shown = oids.slice(0, MAX_NAMED).map((oid) => names?.[oid] ?? `oid ${oid}`)
-  return shown.join(', ') + (oids.length > MAX_NAMED ? ` and ${oids.length - MAX_NAMED} more` : '')
+  return listed(
+    oids.map((oid) => names?.[oid] ?? `oid ${oid}`),
+    MAX_NAMED,
+  )
 }
 
 /** Whether a column of the key was altered, which may have changed its name, type or default. */

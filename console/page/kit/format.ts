@@ -1,5 +1,6 @@
 /** Numbers, sizes, durations and times as text. A value that is not known is a dash. */
 import { formatBytes, timeOf } from '../../../common/units.ts'
+import { nounFor } from '../../../common/runtime/words.ts'
 
 export type Known = number | null | undefined
 export type Zone = 'local' | 'utc'
@@ -42,8 +43,8 @@ export const duration = orDash((ms) => {
 export const seconds = orDash((value) => duration(Math.round(value) * 1000))
 
 /** "1 topic", "1,200 topics" */
-export function plural(amount: number, one: string, many = `${one}s`): string {
-  return `${count(amount)} ${amount === 1 ? one : many}`
+export function plural(amount: number, one: string, many?: string): string {
+  return `${count(amount)} ${nounFor(amount, one, many)}`
 }
 
 function offsetMs(ms: number, zone: Zone): number {

@@ -1,6 +1,7 @@
 /** The list of hits, and the panel of the record that the address names. */
 import type { ComponentChildren } from 'preact'
 
+import { listed } from '../../../common/runtime/words.ts'
 import type { Hit, PartitionProblem } from '../../api/messages.ts'
 import {
   Badge,
@@ -117,13 +118,14 @@ const NAMED_PARTITIONS = 20
 
 export function Problems({ problems }: { problems: readonly PartitionProblem[] }) {
   return [...Map.groupBy(problems, ({ reason }) => reason)].slice(0, 3).map(([reason, own]) => {
-    const names = own.slice(0, NAMED_PARTITIONS).map(({ partition }) => partition)
-    const more = own.length > names.length ? ` and ${own.length - names.length} more` : ''
+    const names = listed(
+      own.map(({ partition }) => partition),
+      NAMED_PARTITIONS,
+    )
     return (
       <Notice tone="warning">
         <strong>
-          {own.length === 1 ? `Partition ${names[0]} is` : `The partitions ${names.join(', ')}${more} are`}{' '}
-          left out.
+          {own.length === 1 ? `Partition ${names} is` : `The partitions ${names} are`} left out.
         </strong>{' '}
         <Text value={own.length === 1 ? reason : reason.replace(/^It has/, 'They have')} max={600} />
       </Notice>

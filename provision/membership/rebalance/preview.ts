@@ -1,6 +1,6 @@
 /** Sums up a plan of `rebalance` for the operator: as data for --json, and as text. */
 import { formatBytes } from '../../../common/units.ts'
-import { counted } from '../../../diagnosis/words.ts'
+import { counted } from '../../../common/runtime/words.ts'
 import { formatTable } from '../../operator/table.ts'
 import { unevenPairs } from './even-out.ts'
 import { arrivals, copiedBytes, sumOf, Sums, type Layout } from './layout.ts'

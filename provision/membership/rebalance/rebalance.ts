@@ -5,7 +5,7 @@
 import path from 'node:path'
 
 import { formatBytes } from '../../../common/units.ts'
-import { counted } from '../../../diagnosis/words.ts'
+import { counted, firstLines } from '../../../common/runtime/words.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
 import { isRebalanceThrottle, ownRateRemovals } from '../throttle.ts'
 import { nameOf, stayingDisks, sumOf, type Layout } from './layout.ts'
@@ -57,7 +57,7 @@ export async function rebalance(
     if (request.emptied !== undefined) {
       const left = leftOnDisks((await survey(brokers, leavingOf(request))).layout)
       if (left.length > 0)
-        throw listed(
+        throw refusalOf(
           'new partitions were placed on the disk during the run:',
           left,
           'Run this command again.',
@@ -70,7 +70,7 @@ export async function rebalance(
 async function prepare(brokers: Brokers, request: RebalanceRequest) {
   const found = await survey(brokers, leavingOf(request)).catch((error: unknown) => {
     if (!(error instanceof NotWhole)) throw error
-    throw listed(
+    throw refusalOf(
       'rebalance needs all brokers with all their disks:',
       [error.message],
       'Nothing was changed. To start what is down: npm run provision -- start. To see why: npm run provision -- doctor',
@@ -81,7 +81,7 @@ async function prepare(brokers: Brokers, request: RebalanceRequest) {
   const balance = planBalance(found.layout, request.tolerancePercent / 100)
   const left = leftOnDisks(balance.after)
   if (left.length > 0) {
-    throw listed(
+    throw refusalOf(
       'the disk cannot be emptied:',
       left,
       'Nothing was changed. A replica stays if the other disks of its node have no room for it, or if its partition is not in ' +
@@ -103,7 +103,7 @@ function leavingOf({ emptied }: RebalanceRequest): IsLeaving {
 function refuseForeignMoves(found: Survey): void {
   const moves = foreignMoves(found)
   if (moves.length === 0) return
-  throw listed(
+  throw refusalOf(
     'replica moves are running that rebalance did not start:',
     moves,
     'Nothing was changed. If add-node, remove-node or set-brokers was interrupted, run it again. Otherwise wait until these ' +
@@ -114,7 +114,7 @@ function refuseForeignMoves(found: Survey): void {
 function refuseOwnRates({ image }: Survey): void {
   const commands = ownRateRemovals(image)
   if (commands.length === 0) return
-  throw listed(
+  throw refusalOf(
     'some brokers have a throttle of their own, so --throttle would have no effect there. To remove it:',
     commands,
     'Nothing was changed.',
@@ -125,7 +125,7 @@ function refuseWrongDisk({ nodes }: Layout, { emptied }: RebalanceRequest): void
   if (emptied === undefined) return
   const meant = nodes.filter(({ id }) => (emptied.node ?? id) === id)
   if (!meant.some(({ disks }) => disks.some(({ isLeaving }) => isLeaving))) {
-    throw listed(
+    throw refusalOf(
       `${emptied.folder} is not a data disk. The data disks are:`,
       meant.map(({ id, disks }) => `node ${id}: ${disks.map(({ folder }) => folder).join(', ')}`),
       'Nothing was changed.',
@@ -150,7 +150,6 @@ function leftOnDisks({ nodes, partitions }: Layout): string[] {
   })
 }
 
-function listed(heading: string, lines: readonly string[], next: string): ProvisionError {
-  const more = lines.length > LISTED ? [`and ${lines.length - LISTED} more`] : []
-  return new ProvisionError(`${[heading, ...lines.slice(0, LISTED), ...more].join('\n  ')}\n${next}`)
+function refusalOf(heading: string, lines: readonly string[], next: string): ProvisionError {
+  return new ProvisionError(`${[heading, ...firstLines(lines, LISTED)].join('\n  ')}\n${next}`)
 }

@@ -1,8 +1,8 @@
 /** Compares the bucket with the running cluster, and has the brokers upload what it lacks. */
+import { counted } from '../../../common/runtime/words.ts'
 import { METADATA_KEY } from '../../../broker/bucket/layout.ts'
 import type { LogEnds } from '../../../broker/bucket/restore/group-offsets.ts'
 import type { StoredTopic } from '../../../broker/bucket/restore/survey.ts'
-import { counted } from '../../../diagnosis/words.ts'
 import { tellNowAndThen } from '../../operator/progress.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
 import { isLeftOut, sumOf } from './planned-topic.ts'

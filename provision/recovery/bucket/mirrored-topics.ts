@@ -1,5 +1,6 @@
 /** What a restore does with the topics that a mirror was copying. All is pure. */
 import { SOURCE_KEY, STATE_KEY } from '../../../common/mirror.ts'
+import { listed } from '../../../common/runtime/words.ts'
 import type { PlannedTopic } from './planned-topic.ts'
 
 const NAMES_SHOWN = 5
@@ -30,10 +31,12 @@ export function mirrorRemarks(topics: readonly PlannedTopic[]): string[] {
   }
   const byState = Map.groupBy(topics.filter(isMirrored), ({ configs }) => configs[STATE_KEY]!)
   return Array.from(byState, ([state, own]) => {
-    const names = own.slice(0, NAMES_SHOWN).map(({ name }) => name)
-    const more = own.length > names.length ? ` and ${own.length - names.length} more` : ''
+    const names = listed(
+      own.map(({ name }) => name),
+      NAMES_SHOWN,
+    )
     return (
-      `CLIENTS CANNOT WRITE TO MIRRORED TOPICS: ${names.join(', ')}${more}. ${next[state]}. ` +
+      `CLIENTS CANNOT WRITE TO MIRRORED TOPICS: ${names}. ${next[state]}. ` +
       'To let clients write without the rest: npm run provision -- mirror fail-over'
     )
   })

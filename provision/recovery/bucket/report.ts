@@ -3,7 +3,8 @@ import type { OpenTransaction } from '../../../broker/bucket/restore/download.ts
 import type { LoweredOffset } from '../../../broker/bucket/restore/group-offsets.ts'
 import type { StoredTopic } from '../../../broker/bucket/restore/survey.ts'
 import { formatBytes } from '../../../common/units.ts'
-import { ageText, counted } from '../../../diagnosis/words.ts'
+import { counted, firstLines } from '../../../common/runtime/words.ts'
+import { ageText } from '../../../diagnosis/words.ts'
 import { isChangelog } from '../../../mirror/application-topics.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
 import { formatTable } from '../../operator/table.ts'
@@ -63,8 +64,7 @@ export function topicsTable(topics: readonly TopicSummary[]): string {
 
 /** Empty without lines. */
 export function section(title: string, lines: readonly string[]): string {
-  const more = lines.length > LISTED ? [`and ${lines.length - LISTED} more`] : []
-  return lines.length === 0 ? '' : [`${title}:`, ...lines.slice(0, LISTED), ...more].join('\n  ')
+  return lines.length === 0 ? '' : [`${title}:`, ...firstLines(lines, LISTED)].join('\n  ')
 }
 
 export function paragraphs(...texts: readonly string[]): string {

@@ -19,7 +19,7 @@ import { keepInFolder, parseSecrets, secretsInFolder } from '../../secrets/servi
 import { on, desiredTrust } from '../companion.ts'
 import type { MetadataImage } from '../../../broker/metadata/image.ts'
 import { SOURCE_KEY } from '../../../common/mirror.ts'
-import { listed } from '../../../common/words.ts'
+import { listed } from '../../../common/runtime/words.ts'
 import type { CompanionFile, Installer, Place, Wanted } from './installer.ts'
 
 interface WantedMirror extends Wanted<DesiredMirror> {

@@ -3,6 +3,7 @@
  * three exceptions: a required property with a default may be missing, `oneOf` counts as `anyOf`, and the lenient policy trusts that
  * records have only the properties that their schema lists.
  */
+import { listed } from '../../../common/runtime/words.ts'
 import { printJson, type Json } from '../exact-json.ts'
 import { DataError, type Problem } from '../format.ts'
 import * as say from './breaks.ts'
@@ -362,9 +363,11 @@ function kindsOf(node: Node): readonly Kind[] {
 
 function lostValues(reader: Node, values: readonly Json[]): Break[] {
   const lost = values.filter((value) => !fits([reader], value))
-  const shown = lost.slice(0, 5).map((value) => printJson(value).slice(0, 60))
   const words = say.lostValues(
-    shown.join(', ') + (lost.length > shown.length ? ` and ${lost.length - shown.length} more values` : ''),
+    listed(
+      lost.map((value) => printJson(value).slice(0, 60)),
+      5,
+    ),
   )
   return lost.length === 0 ? [] : [{ ...words, path: [], guesses: () => lost.slice(0, 5) }]
 }

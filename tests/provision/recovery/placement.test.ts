@@ -94,7 +94,7 @@ test('whatever the logs and the snapshot are, only best logs are in sync, and no
     const scene: Scene = { logs, processes: random() < 0.5 ? 1 : 2, ...(random() < 0.7 && { assigned }) }
     const { replicas, isr } = rebuilt(scene).topics[0]!.partitions[0]!
     const rank = (id: number): number => (logs[id] === undefined ? 0 : logs[id][0] * 10 + logs[id][1])
-    const started = nodesOf(scene).flatMap(({ brokers }) => brokers!)
+    const started = nodesOf(scene).flatMap(({ brokers }) => brokers)
     expect({
       scene,
       ranks: new Set(isr.map(rank)),
