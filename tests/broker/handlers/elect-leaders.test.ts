@@ -1,4 +1,5 @@
 import { electLeaders } from '../../../broker/handlers/elect-leaders.ts'
+import type { BrokerChannels } from '../../../broker/coordinator/broker-channels.ts'
 import { errorName } from '../../../common/protocol/errors.ts'
 import { registerFakes, removeFakes } from '../../support/fake-brokers.ts'
 import { useBroker } from '../../support/use-broker.ts'
@@ -37,7 +38,19 @@ describe('ElectLeaders', () => {
     const topicPartitions =
       asked && Object.entries(asked).map(([topic, partitions]) => ({ topic, partitions }))
     const request = { electionType, topicPartitions, timeoutMs }
-    const { replicaElectionResults } = (await electLeaders(request, broker.context(2)))!
+    // The fake leaders confirm that their followers have all records.
+    const quickChannels = {
+      request: async (
+        _id: number,
+        _api: unknown,
+        _version: number,
+        { partitions }: { partitions: unknown[] },
+      ) => ({
+        errorCode: 0,
+        partitions: partitions.map(() => ({ isDrained: true })),
+      }),
+    } as unknown as BrokerChannels
+    const { replicaElectionResults } = (await electLeaders(request, { ...broker.context(2), quickChannels }))!
     return replicaElectionResults.flatMap(({ topic, partitionResult }) =>
       partitionResult.map(
         ({ partitionId, errorCode, errorMessage }) =>
