@@ -2,15 +2,7 @@
  * Makes certificates (RFC 5280): a self-signed authority, and the leaf certificates that it issues. Only this file knows how
  * they are encoded; node:crypto reads them. Keys are P-256, signatures are ECDSA with SHA-256.
  */
-import {
-  createECDH,
-  createPrivateKey,
-  createPublicKey,
-  hash,
-  type KeyObject,
-  webcrypto,
-  X509Certificate,
-} from 'node:crypto'
+import { createECDH, createPrivateKey, createPublicKey, hash, type KeyObject, webcrypto } from 'node:crypto'
 import { isIP } from 'node:net'
 
 import type * as Library from '@peculiar/x509'
@@ -115,11 +107,6 @@ export async function issueLeaf(
     ],
   })
   return { key: await privatePem(keys.privateKey), certificate: pemOf(certificate) }
-}
-
-/** Whether the private key belongs to the certificate. */
-export function belongTogether({ key, certificate }: KeyAndCertificate): boolean {
-  return createPublicKey(createPrivateKey(key)).equals(new X509Certificate(certificate).publicKey)
 }
 
 async function signingKey(pem: string): Promise<webcrypto.CryptoKey> {

@@ -14,8 +14,6 @@ export const LOG_FOLDER = `${USER_HOME}/logs`
 /** An empty file beside the records of a secure cluster. It outlives the settings, which `destroy` removes. */
 export const SECURE_MARK = `${LOG_FOLDER}/secure-cluster`
 export const LOG_ACCESS = { owner: `${USER}:${USER}`, mode: '0750' } as const
-/** systemd's name for the mount of the log folder. */
-export const MOUNT_UNIT = `${LOG_FOLDER.slice(1).replaceAll('/', '-')}.mount`
 export const QUORUM_FOLDER = `${USER_HOME}/quorum`
 export const BACKUP_FOLDER = `${USER_HOME}/backups`
 export const QUORUM_UNIT = 'quorum.service'

@@ -21,8 +21,6 @@ import { readOwnCertificate } from './client-certificates.ts'
 import { jsonIn, jsonText, desiredTrust } from './companion.ts'
 import type { Installer, Wanted } from './companions/installer.ts'
 
-export const CONSOLE_UNIT_FILE = CONSOLE.unitFile
-
 export type WantedConsoles = Wanted<DesiredConsole>
 
 export const consoleInstaller: Installer<WantedConsoles> = {

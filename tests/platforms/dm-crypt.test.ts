@@ -4,7 +4,8 @@ import path from 'node:path'
 
 import { destroyHosts } from '../../provision/apply/destroy-hosts.ts'
 import { KEY_FILE, MAPPED_DEVICE, whyLocked } from '../../provision/commands/encryption.ts'
-import { BROKER_UNIT, LOG_FOLDER, MOUNT_UNIT } from '../../provision/commands/host-layout.ts'
+import { mountUnitOf } from '../../provision/commands/data-disks.ts'
+import { BROKER_UNIT, LOG_FOLDER } from '../../provision/commands/host-layout.ts'
 import type { Node } from '../../provision/hosts/node.ts'
 import { silentProgress } from '../../provision/operator/progress.ts'
 import type { Pending } from '../../provision/plan/difference.ts'
@@ -80,7 +81,7 @@ function onGuest(image: GuestImage): void {
     const unit = render(BROKER_UNIT, head!, {
       nodeId: 1,
       cluster: 'guest',
-      mountUnit: MOUNT_UNIT,
+      mountUnit: mountUnitOf(LOG_FOLDER),
       dataMount: LOG_FOLDER,
     })
     const rest = `[Service]\nType=oneshot\nExecStart=touch ${LOG_FOLDER}/started\n[Install]\nWantedBy=multi-user.target\n`

@@ -1,6 +1,6 @@
-import { X509Certificate } from 'node:crypto'
+import { createPrivateKey, X509Certificate } from 'node:crypto'
 
-import { belongTogether, issueLeaf, makeAuthority } from '../../../provision/certificates/x509.ts'
+import { issueLeaf, makeAuthority } from '../../../provision/certificates/x509.ts'
 
 const VALIDITY = { notBefore: new Date('2026-01-01T00:00:00Z'), notAfter: new Date('2026-04-01T00:00:00Z') }
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1'
@@ -25,7 +25,7 @@ test('an authority signs its own certificate, and may sign others', async () => 
   expect(read.validToDate).toEqual(VALIDITY.notAfter)
   expect(key).toMatch(/^-----BEGIN PRIVATE KEY-----\n[^-]+\n-----END PRIVATE KEY-----\n$/)
   expect(certificate).toMatch(/^-----BEGIN CERTIFICATE-----\n[^-]+\n-----END CERTIFICATE-----\n$/)
-  expect(belongTogether({ key, certificate })).toBe(true)
+  expect(new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))).toBe(true)
 })
 
 test('a leaf certificate is valid for its addresses and uses, under its own authority', async () => {
@@ -52,6 +52,4 @@ test('every leaf certificate has its own key and serial number', async () => {
   expect(new X509Certificate(a.certificate).serialNumber).not.toBe(
     new X509Certificate(b.certificate).serialNumber,
   )
-  expect(belongTogether(a)).toBe(true)
-  expect(belongTogether({ key: a.key, certificate: b.certificate })).toBe(false)
 })

@@ -12,7 +12,7 @@ import { isVouchedFor } from '../../../provision/certificates/host-certificates.
 import { CONSOLE_FILES, CONSOLE_UNIT } from '../../../provision/commands/host-layout.ts'
 import type { Difference } from '../../../provision/plan/difference.ts'
 import { secretName } from '../../../provision/secrets/service-secrets.ts'
-import { CONSOLE_UNIT_FILE } from '../../../provision/steps/console.ts'
+import { CONSOLE } from '../../../provision/cluster-file/console.ts'
 import {
   CLUSTER_FILE,
   consolesWith,
@@ -85,7 +85,7 @@ test("the consoles name the operator's own command, and an operator with another
   process.env['BROKERKIT_STARTED_BY'] = '/home/ann/shop/node_modules/.bin/brokerkit'
   const trial = await provisioned(PLAIN).finally(() => delete process.env['BROKERKIT_STARTED_BY'])
   const advice = (): string => {
-    const program = /BROKERKIT_STARTED_BY=(.*)/.exec(textOn(trial, 1, CONSOLE_UNIT_FILE))?.[1]
+    const program = /BROKERKIT_STARTED_BY=(.*)/.exec(textOn(trial, 1, CONSOLE.unitFile))?.[1]
     return asTyped('npm run provision -- doctor (docs/alerts.md)', program)
   }
   expect(advice()).toBe('npx brokerkit doctor (docs/alerts.md)')
@@ -172,9 +172,9 @@ test('a console that cannot start fails no run, and the next run starts it', asy
 test("another program's console.service stays as it is", async () => {
   const trial = await provisioned()
   const foreign = { ...A_FILE, text: '[Service]\nExecStart=/opt/redpanda-console\n' }
-  trial.machine(1).entries.set(CONSOLE_UNIT_FILE, foreign)
+  trial.machine(1).entries.set(CONSOLE.unitFile, foreign)
   await trial.apply(PLAIN)
-  expect(trial.machine(1).entries.get(CONSOLE_UNIT_FILE)).toBe(foreign)
+  expect(trial.machine(1).entries.get(CONSOLE.unitFile)).toBe(foreign)
   expect((await trial.look(PLAIN)).remarks).toEqual([expect.stringContaining('node 1 runs no console')])
 })
 
@@ -185,7 +185,7 @@ test('a run that dies at any command of the consoles is completed by the next', 
     await trial.die(death, () => trial.apply(wanted))
     await trial.apply(wanted)
     for (const machine of trial.machines)
-      expect(textOn(trial, machine.id, CONSOLE_UNIT_FILE)).toContain(
+      expect(textOn(trial, machine.id, CONSOLE.unitFile)).toContain(
         machine.processes.get(CONSOLE_UNIT)!.digest,
       )
     expect(await trial.apply(wanted)).toMatchObject(NOTHING)
