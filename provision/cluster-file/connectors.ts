@@ -29,6 +29,7 @@ export const CONNECT = companion({
   name: 'connect',
   title: 'the worker',
   atStake: 'the connectors',
+  program: 'cli/main.ts',
   settingsFile: 'worker.properties',
   keys: { connectors: {}, connect: {} },
   restart: 'at once',

@@ -49,6 +49,7 @@ export const CONSOLE = companion({
   name: 'console',
   title: 'the console',
   atStake: 'the web UI and the alerts',
+  program: 'console/main.ts',
   settingsFile: 'console.json',
   certificateFile: 'page.pem',
   keys: { ui: {}, alerts: {}, monitoring: { from: ['192.0.2.0/24'] } },

@@ -44,7 +44,7 @@ export async function ensureProcess(
     await mkdir(path.dirname(file), { recursive: true, mode: 0o700 })
     await replaceFile(file, text, { mode: 0o600 })
   }
-  const started = await startProcess(files, [path.join(ROOT, program!), ...wanted.arguments])
+  const started = await startProcess(files, [path.join(ROOT, program), ...wanted.arguments])
   for (
     const deadline = performance.now() + START_TIMEOUT_MS;
     !(await wanted.isReady());

@@ -36,8 +36,8 @@ interface Description<Desired, Name, Part extends string> {
   readonly title: string
   /** Completes "… may not work". */
   readonly atStake: string
-  /** The source that the local cluster runs with the path of the settings. A unit gets it as `{{program}}`. */
-  readonly program?: string
+  /** The source that starts it. The local cluster runs it, and a unit may name it as `{{program}}`. */
+  readonly program: string
   readonly settingsFile: string
   /** Only for a service that can have TLS. */
   readonly certificateFile?: string

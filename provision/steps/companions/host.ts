@@ -224,7 +224,7 @@ function unitOf(
   const fields = Object.entries({
     cluster: place.cluster,
     home: HOME,
-    program: companion.program!,
+    program: companion.program,
     settings: place.pathOf(settings),
     startedBy: startedBy(place.found, digest),
   }).filter(([field]) => template.includes(`{{${field}}}`))
