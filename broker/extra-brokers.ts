@@ -47,18 +47,18 @@ interface Context {
 }
 
 /** Divides a node into its brokers. The extra brokers are not started yet. Throws ConfigError. */
-export function divideNode(config: Config, around: Context): { first: Config; extras: ExtraBroker[] } {
+export function divideNode(config: Config, context: Context): { first: Config; extras: ExtraBroker[] } {
   const configured = brokerIdsOf(config.brokerId, processesOf(config, availableParallelism()))
   const beyond = extraBrokersWithPartitions(config.brokerId, config.logDirs).filter(
     (id) => !configured.includes(id),
   )
   for (const extraBrokerId of beyond)
-    around.logger.warn(
+    context.logger.warn(
       { extraBrokerId },
       'extra broker runs beyond broker.processes, because its folder has partitions',
     )
   const [first, ...extras] = settingsOfBrokers(config, [...configured, ...beyond])
-  return { first: configOf(first!), extras: extras.map((settings) => new ExtraBroker(settings, around)) }
+  return { first: configOf(first!), extras: extras.map((settings) => new ExtraBroker(settings, context)) }
 }
 
 export class ExtraBroker {

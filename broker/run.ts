@@ -295,9 +295,9 @@ function prepareProcess(logger: Logger): void {
 async function serve(
   config: Config,
   serverLogger: Logger,
-  around: Omit<Running, 'server'>,
+  context: Omit<Running, 'server'>,
 ): Promise<BrokerServer | undefined> {
-  const { logger, manager, extras, companion } = around
+  const { logger, manager, extras, companion } = context
   const onFailure = (error: Error): void => {
     report(logger, error, 'broker failed')
     void stopAndExit(running, 1)
@@ -318,7 +318,7 @@ async function serve(
     random: Math.random,
     onFailure,
   })
-  const running: Running = { ...around, server }
+  const running: Running = { ...context, server }
   void companion?.failure.then(onFailure)
   const stopping = stopOnSignal(running)
   try {

@@ -4244,15 +4244,15 @@ init_node_20();
 var import_api3 = require("./client.js");
 var LAST_OFFSETS = 16;
 var TIMEOUT_MS = 1e4;
-async function previewInputs(around2, stop) {
-  const sources = around2.topology.subtopologies.flatMap(
+async function previewInputs(context, stop) {
+  const sources = context.topology.subtopologies.flatMap(
     ({ nodes }) => nodes.filter((node) => node.kind === "source")
   );
   for (const { topics, preview, value } of sources)
     for (const { name } of preview ? topics : [])
       try {
         const signal = AbortSignal.any([stop, AbortSignal.timeout(TIMEOUT_MS)]);
-        const last = await lastRecordsOf(around2, name, signal);
+        const last = await lastRecordsOf(context, name, signal);
         await value.schemas?.prepare(
           last.map((record) => record.value),
           signal
@@ -4260,7 +4260,7 @@ async function previewInputs(around2, stop) {
         if (last.length > 0) preview(last.sort((a, b) => b.timestamp - a.timestamp));
       } catch (error) {
         if (stop.aborted) return;
-        around2.settings.warn(
+        context.settings.warn(
           `The last record of topic ${name} cannot be read, so older rows lack the columns that were added later: ${reasonOf(error)}`
         );
       }
@@ -4355,10 +4355,10 @@ var GLOBAL = "global";
 var MAX_ROWS = 1e4;
 var TIMEOUT_MS2 = 5e3;
 var Queries = class {
-  #around;
+  #context;
   #worker;
-  constructor(around2, worker) {
-    this.#around = around2;
+  constructor(context, worker) {
+    this.#context = context;
     this.#worker = worker;
   }
   /** The parts of the store in this process that may have the key. Throws at the end if another part may have it. */
@@ -4373,7 +4373,7 @@ var Queries = class {
     if (lacking !== void 0) throw this.#unavailable(store, lacking);
   }
   localRows({ store, key, fromMs, toMs }, task) {
-    const query = queryOf(this.#around.topology, store);
+    const query = queryOf(this.#context.topology, store);
     const rows = this.#rowsOf(store, task);
     if (rows === void 0) throw this.#unavailable(store, task);
     const found = [];
@@ -4391,7 +4391,7 @@ var Queries = class {
   }
   /** The task of the key's hash comes first. Other producers may hash differently, so it is the only one just behind a repartition. */
   #tasksOf(name, key) {
-    const { topology, topics, settings } = this.#around;
+    const { topology, topics, settings } = this.#context;
     for (const plan of topology.subtopologies) {
       const store = plan.stores.find((one) => one.name === name);
       if (store === void 0) continue;
@@ -4411,7 +4411,7 @@ var Queries = class {
       }
   }
   async #askOwner({ store, key, fromMs, toMs }, task) {
-    const { settings } = this.#around;
+    const { settings } = this.#context;
     const { address, processId } = this.#ownerOf(task);
     const subject = `Another process has task ${task} of store ${store}`;
     if (address === void 0) throw new RangeError(`${subject}. Give each process a query.listener.`);
@@ -4441,7 +4441,7 @@ var Queries = class {
   }
   /** A task without a known owner may come to this process. */
   #isOwn(task) {
-    const { processId } = this.#around;
+    const { processId } = this.#context;
     return (this.#ownerOf(task)?.processId ?? processId) === processId;
   }
   #unavailable(store, task) {
@@ -4584,8 +4584,8 @@ function stateOf({ files }) {
 var import_api5 = require("./client.js");
 var LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/i;
 var MAX_CONNECTIONS = 1e3;
-async function serveQueries(around2, application) {
-  const { listener, token, advertised } = around2.settings.query;
+async function serveQueries(context, application) {
+  const { listener, token, advertised } = context.settings.query;
   if (listener === void 0) return void 0;
   const [, host, port] = /^([\w.-]+|\[[\da-f:]+\]):(\d+)$/i.exec(listener) ?? [];
   if (host === void 0)
@@ -4600,9 +4600,9 @@ async function serveQueries(around2, application) {
       response.writeHead(status, { "content-type": "application/json", "x-content-type-options": "nosniff" }).end(`${json2}
 `);
     };
-    answer(request, around2, application).then(send).catch((error) => send([statusOf(error), { message: reasonOf(error) }]));
+    answer(request, context, application).then(send).catch((error) => send([statusOf(error), { message: reasonOf(error) }]));
   };
-  const onError = (error) => around2.settings.warn(`query.listener cannot take a connection: ${reasonOf(error)}`);
+  const onError = (error) => context.settings.warn(`query.listener cannot take a connection: ${reasonOf(error)}`);
   const place = { host: host.replaceAll(/[[\]]/g, ""), port: Number(port) };
   const server = await serve(place, { maxConnections: MAX_CONNECTIONS, onError }, routes).catch(
     (error) => {
@@ -4617,8 +4617,8 @@ async function serveQueries(around2, application) {
     close: () => void server.close()
   };
 }
-async function answer({ method, url, headers }, around2, application) {
-  const { token } = around2.settings.query;
+async function answer({ method, url, headers }, context, application) {
+  const { token } = context.settings.query;
   if (token && !(0, import_node_crypto2.timingSafeEqual)(digestOf(headers.authorization ?? ""), digestOf(`Bearer ${token}`)))
     return [401, { message: "Send the query.token in the header Authorization: Bearer TOKEN." }];
   if (!token && !isOwnName(askedName(headers)))
@@ -4633,7 +4633,7 @@ async function answer({ method, url, headers }, around2, application) {
   };
   if (route === "status") return [application.status().state === "running" ? 200 : 503, application.status()];
   if (route === "rows") {
-    if (parameters.get("processId") !== around2.processId)
+    if (parameters.get("processId") !== context.processId)
       throw new StoreUnavailableError("Another process listens there now.");
     const bytes2 = import_node_buffer5.Buffer.from(parameters.get("key") ?? "", "base64url");
     return [
@@ -4643,7 +4643,7 @@ async function answer({ method, url, headers }, around2, application) {
   }
   if (route !== "stores" || key.length === 0)
     return [404, { message: "Ask for GET /status or GET /stores/NAME/KEY." }];
-  const query = queryOf(around2.topology, store);
+  const query = queryOf(context.topology, store);
   for (const packed of readingsOf(key.join("/"), query)) {
     const entries = (await application.queries().rows({ ...question, key: packed })).map(
       (row) => query.entryOf(row)
@@ -4907,15 +4907,15 @@ var Feed = class {
 };
 var REPORT_MS = 1e3;
 var Restorer = class {
-  #around;
+  #context;
   #alarm;
   #consumer;
   #feeds = /* @__PURE__ */ new Map();
-  constructor(around2, alarm) {
-    const { groupId: _group, groupInstanceId: _instance, ...options } = around2.settings.consumer;
-    this.#around = around2;
+  constructor(context, alarm) {
+    const { groupId: _group, groupInstanceId: _instance, ...options } = context.settings.consumer;
+    this.#context = context;
     this.#alarm = alarm;
-    this.#consumer = new import_api6.Consumer(around2.cluster, {
+    this.#consumer = new import_api6.Consumer(context.cluster, {
       ...options,
       readCommitted: true,
       autoOffsetReset: "none",
@@ -4924,7 +4924,7 @@ var Restorer = class {
     this.#run().catch(alarm.fail);
   }
   follow(feeds) {
-    const { topics } = this.#around;
+    const { topics } = this.#context;
     for (const feed of feeds) {
       const { table } = feed.store;
       const topicId = topics.idOf(feed.topic);
@@ -4951,7 +4951,7 @@ var Restorer = class {
     const sinceMs = performance.now();
     await Promise.all([ready, this.#noteCuts(feeds)]);
     const ends = await (0, import_api6.listOffsets)(
-      this.#around.cluster,
+      this.#context.cluster,
       feeds.map(({ topic, partition }) => ({ topic, partition, timestamp: import_api6.LATEST }))
     );
     for (const [index, feed] of feeds.entries()) {
@@ -4976,7 +4976,7 @@ var Restorer = class {
     const feeds = all.filter(({ store }) => store.table.plan.retentionMs !== void 0);
     if (feeds.length === 0) return;
     const starts = await (0, import_api6.listOffsets)(
-      this.#around.cluster,
+      this.#context.cluster,
       feeds.map(({ topic, partition }) => ({ topic, partition, timestamp: import_api6.EARLIEST }))
     );
     for (const [index, start2] of starts.entries()) {
@@ -4991,10 +4991,10 @@ var Restorer = class {
     for (; ; )
       try {
         const records = await this.#consumer.poll({ timeoutMs: REPORT_MS / 4 });
-        const admitted = this.#around.schemas.admit(this.#consumer, records);
+        const admitted = this.#context.schemas.admit(this.#consumer, records);
         this.#apply(admitted);
         this.#advance();
-        if (admitted !== records) await this.#around.schemas.pause();
+        if (admitted !== records) await this.#context.schemas.pause();
       } catch (error) {
         if (!(error instanceof import_api6.NoPositionError)) throw error;
         const feed = this.#feeds.get(nameOf2(error));
@@ -5009,7 +5009,7 @@ var Restorer = class {
       }
   }
   #apply(records) {
-    const { memory, badRecords } = this.#around;
+    const { memory, badRecords } = this.#context;
     const outdated = /* @__PURE__ */ new Set();
     let feed;
     for (const record of records) {
@@ -5049,7 +5049,7 @@ var Restorer = class {
     if (goal === void 0 || goal.reportMs === Infinity || nowMs < goal.reportMs && !isRestored) return;
     goal.reportMs = isRestored ? Infinity : nowMs + REPORT_MS;
     if (isRestored) this.#alarm.wake();
-    this.#around.settings.onRestore({
+    this.#context.settings.onRestore({
       store: store.table.plan.name,
       partition,
       restored: Math.min(offset, goal.end) - goal.from,
@@ -5059,7 +5059,7 @@ var Restorer = class {
   }
   #startOver({ store }, why) {
     if (Object.values(store.table.position.offsets).some((offset) => offset > 0))
-      this.#around.settings.warn(`${store.table.what} is restored from the beginning. ${why}`);
+      this.#context.settings.warn(`${store.table.what} is restored from the beginning. ${why}`);
     store.drop();
     store.table.clear();
     const feeds = [...this.#feeds.values()].filter((feed) => feed.store === store);
@@ -6308,10 +6308,10 @@ function bytesOf3(content) {
 // streams/runtime/idle-files.ts
 init_node_20();
 var IdleFiles = class {
-  #around;
+  #context;
   #sinceMs = /* @__PURE__ */ new Map();
-  constructor(around2) {
-    this.#around = around2;
+  constructor(context) {
+    this.#context = context;
   }
   /** Adds the idle files to the copies that are open. */
   beside(open) {
@@ -6323,7 +6323,7 @@ var IdleFiles = class {
     };
   }
   sweep(open) {
-    const { settings, folder } = this.#around;
+    const { settings, folder } = this.#context;
     const nowMs = performance.now();
     this.#sinceMs = new Map(this.#idle(open).map((id) => [id, this.#sinceMs.get(id) ?? nowMs]));
     for (const [id, sinceMs] of this.#sinceMs) {
@@ -6337,10 +6337,10 @@ var IdleFiles = class {
     }
   }
   #idle(open) {
-    return this.#around.folder.tasks().filter((id) => open[id] === void 0);
+    return this.#context.folder.tasks().filter((id) => open[id] === void 0);
   }
   #offsetOf(id) {
-    const { topology, topics, settings, folder } = this.#around;
+    const { topology, topics, settings, folder } = this.#context;
     const { stores = [] } = topology.subtopologies.find((plan) => id.startsWith(`${plan.id}_`)) ?? {};
     try {
       const file = new StateFile(folder.fileOf(id), `task ${id}`, stores);
@@ -7989,22 +7989,22 @@ function lowest(floors) {
 var Watermarks = class {
   /** Undefined before the first survey. */
   current;
-  #around;
+  #context;
   #rules;
   #wake;
   /** The oldest first. */
   #surveys = [];
   #ends = /* @__PURE__ */ new Map();
   #askedMs = -Infinity;
-  constructor(around2, wake) {
-    const { applicationId, maxIdleMs: idleMs, quietMs } = around2.settings;
-    const feeders = around2.topology.subtopologies.flatMap(
+  constructor(context, wake) {
+    const { applicationId, maxIdleMs: idleMs, quietMs } = context.settings;
+    const feeders = context.topology.subtopologies.flatMap(
       ({ nodes, order }) => nodes.flatMap((node) => {
         const names = order.sources.get(node.name)?.feeders.map((topic) => topicName(applicationId, topic));
         return node.kind === "source" && names ? node.topics.map((topic) => [topicName(applicationId, topic), names]) : [];
       })
     );
-    this.#around = around2;
+    this.#context = context;
     this.#rules = { feeders: new Map(feeders), idleMs, quietMs };
     this.#wake = wake;
   }
@@ -8021,7 +8021,7 @@ var Watermarks = class {
   }
   /** The offsets come first. So the ends cover all records that were committed with them. */
   async #survey(beganMs) {
-    const { cluster, settings, topics } = this.#around;
+    const { cluster, settings, topics } = this.#context;
     const offsets = new Map(
       (await (0, import_api10.listGroupOffsets)(cluster, settings.applicationId, ASKING)).map((one) => [nameOf2(one), one])
     );
@@ -8336,7 +8336,7 @@ var CapturedInput = class {
   partition;
   /** The partition's first offset when the table began, or since then by retention. */
   firstOffset;
-  #around;
+  #context;
   #tombstonesMs;
   #partitions;
   #startedMs = Date.now();
@@ -8345,14 +8345,14 @@ var CapturedInput = class {
   #currentMs;
   /** The value of `#currentMs` that is committed with the offset. */
   #markedMs;
-  constructor(around2, start2, firstOffset, tombstonesMs) {
+  constructor(context, start2, firstOffset, tombstonesMs) {
     const marks = new Map(decodeMetadata(start2.metadata ?? "")?.marks);
     this.topic = start2.topic;
     this.partition = start2.partition;
     this.firstOffset = marks.get(CAPTURED_FROM) ?? firstOffset;
-    this.#around = around2;
+    this.#context = context;
     this.#tombstonesMs = tombstonesMs;
-    this.#partitions = marks.get(PARTITIONS) ?? around2.topics.countOf(start2.topic);
+    this.#partitions = marks.get(PARTITIONS) ?? context.topics.countOf(start2.topic);
     this.#nextOffset = start2.offset;
     this.#currentMs = this.#markedMs = marks.get(CURRENT) ?? this.#startedMs;
   }
@@ -8363,7 +8363,7 @@ var CapturedInput = class {
   }
   /** `waiting` is the first record that is not processed. Throws if this offset must not be committed. */
   marksAt(offset, waiting, lag) {
-    const { topics } = this.#around;
+    const { topics } = this.#context;
     if (topics.countOf(this.topic) !== this.#partitions)
       throw new StreamsError(
         `Topic ${this.topic} has gained partitions, so the changes of a row may no longer be in order. ${this.#confirmAdvice("the application had read all changes before that")}${refillAdvice(tableOfTopic(this.topic))} ${topics.resetAdvice}`
@@ -8382,7 +8382,7 @@ var CapturedInput = class {
   /** It names only the partitions that the table knows, because new ones have no offset to keep. */
   #confirmAdvice(condition) {
     const partitions = Array.from({ length: this.#partitions }, (_, partition) => partition);
-    return this.#around.topics.confirmAdvice(condition, `${this.topic}:${partitions.join()}`);
+    return this.#context.topics.confirmAdvice(condition, `${this.topic}:${partitions.join()}`);
   }
   /** A skipped offset may have been a tombstone. That does no harm before the table's first record. */
   #skipTo(offset) {
@@ -8391,7 +8391,7 @@ var CapturedInput = class {
     const limitMs = Math.max(this.#tombstonesMs, this.#currentMs < this.#startedMs ? 0 : MINUTE_MS);
     if (behindMs > limitMs && this.#nextOffset > this.firstOffset) {
       throw new StreamsError(
-        `The table of topic ${this.topic} may have missed deletes in partition ${this.partition}. It has been behind since ${timeText(this.#currentMs)}, and compaction keeps tombstones only for the topic's delete.retention.ms of ${this.#tombstonesMs}. Transactions leave such gaps too. ${this.#confirmAdvice("no row was deleted since then")}${this.#around.topics.resetAdvice}`
+        `The table of topic ${this.topic} may have missed deletes in partition ${this.partition}. It has been behind since ${timeText(this.#currentMs)}, and compaction keeps tombstones only for the topic's delete.retention.ms of ${this.#tombstonesMs}. Transactions leave such gaps too. ${this.#confirmAdvice("no row was deleted since then")}${this.#context.topics.resetAdvice}`
       );
     }
     this.#nextOffset = offset;
@@ -8429,7 +8429,7 @@ init_node_20();
 var import_api12 = require("./client.js");
 var MIN_BEHIND_MS = 6e5;
 var TableBacklog = class {
-  #around;
+  #context;
   #topic;
   #warn;
   #isJoined;
@@ -8440,14 +8440,14 @@ var TableBacklog = class {
   #timeMs;
   /** Only the first gap counts, because it is the oldest. */
   isChecked;
-  constructor(around2, start2, isJoined, warn) {
-    this.#around = around2;
+  constructor(context, start2, isJoined, warn) {
+    this.#context = context;
     this.#topic = start2.topic;
     this.#warn = warn;
     this.#nextOffset = start2.offset;
     this.#timeMs = decodeMetadata(start2.metadata ?? "")?.timeMs ?? -1;
     this.#isJoined = isJoined;
-    this.#needsDeletes = this.#timeMs >= 0 && around2.topics.tables.get(start2.topic) === "plain";
+    this.#needsDeletes = this.#timeMs >= 0 && context.topics.tables.get(start2.topic) === "plain";
     this.isChecked = !isJoined && !this.#needsDeletes;
   }
   receive({ offset, timestamp }) {
@@ -8462,7 +8462,7 @@ var TableBacklog = class {
     this.#timeMs = Math.max(this.#timeMs, timestamp);
   }
   async #reportGap(behindMs) {
-    const { cluster, topics } = this.#around;
+    const { cluster, topics } = this.#context;
     const { entries } = (await (0, import_api12.describeConfigs)(cluster, [{ type: "topic", name: this.#topic }]))[0];
     const { isCompacted, deleteRetentionMs } = cleanupIn(entries);
     const lagMs = Number(entries.find(({ name }) => name === "min.compaction.lag.ms")?.value ?? 0);
@@ -8480,14 +8480,14 @@ var TableBacklog = class {
 
 // streams/runtime/table-inputs.ts
 var TableInputs = class {
-  #around;
+  #context;
   #warned = /* @__PURE__ */ new Set();
-  constructor(around2) {
-    this.#around = around2;
+  constructor(context) {
+    this.#context = context;
   }
   /** Checks the offsets at which a task starts, and returns its captured inputs. */
   async open(all) {
-    const { cluster, topics, settings } = this.#around;
+    const { cluster, topics, settings } = this.#context;
     const inputs = [];
     for (const start2 of all) {
       const { topic, offset, metadata = "" } = start2;
@@ -8511,7 +8511,7 @@ var TableInputs = class {
         settings.warnUntilAccepted(
           `The application may not read the settings of topic ${topic}, so it cannot tell whether its table has missed deletes. Allow that: kafka-acls --bootstrap-server ${settings.cluster.bootstrap[0]} --add --allow-principal User:NAME --operation DescribeConfigs --topic ${topic}`
         );
-      const input = new CapturedInput(this.#around, start2, first, cleanup?.deleteRetentionMs ?? Infinity);
+      const input = new CapturedInput(this.#context, start2, first, cleanup?.deleteRetentionMs ?? Infinity);
       await this.#follow(input, first);
       if (offset < first) throw await this.lossIn(topic);
       inputs.push(input);
@@ -8525,7 +8525,7 @@ var TableInputs = class {
         const isJoined = inputs.some(
           ({ topic, order, isRepartition }) => topic === start2.topic && order?.isFirst && !isRepartition
         );
-        return [start2.topic, new TableBacklog(this.#around, start2, isJoined, (text2) => this.#warn(text2))];
+        return [start2.topic, new TableBacklog(this.#context, start2, isJoined, (text2) => this.#warn(text2))];
       })
     );
   }
@@ -8536,7 +8536,7 @@ var TableInputs = class {
   }
   /** The failure for a captured topic that no longer has the application's offset. */
   async lossIn(topic) {
-    const { cluster, topics } = this.#around;
+    const { cluster, topics } = this.#context;
     if ((await cleanupOf(cluster, topic))?.hasRetention === false) return this.#emptied(topic);
     return new StreamsError(
       `Topic ${topic} has lost changes that the application had not read, so its table may be outdated. ${this.#fix(topic)}
@@ -8546,7 +8546,7 @@ ${topics.confirmAdvice("none of the lost changes was a delete", topic)}${topics.
   /** Retention takes only records that the store has. But the rows of an emptied topic get no deletes. */
   async #follow(input, first) {
     if (first <= input.firstOffset) return;
-    const { cluster, topics } = this.#around;
+    const { cluster, topics } = this.#context;
     const cleanup = await cleanupOf(cluster, input.topic);
     if (cleanup?.hasRetention === false) throw this.#emptied(input.topic);
     if (cleanup === void 0)
@@ -8556,14 +8556,14 @@ ${topics.confirmAdvice("none of the lost changes was a delete", topic)}${topics.
     input.firstOffset = first;
   }
   #emptied(topic) {
-    const { topics } = this.#around;
+    const { topics } = this.#context;
     return new StreamsError(
       `Topic ${topic} was emptied, or has lost its first records. Its table still has the former rows. ${topics.confirmAdvice("the application had read those records, and no row is gone without a delete", topic)}Otherwise let the connector take a snapshot, unless it has just done so, and reset. ${topics.resetAdvice}`
     );
   }
   /** Only warns for a plain table, which may expire rows by retention, and for offsets that an operator has set with a tool. */
   #lacksBeginning({ topic, metadata }, cleanup) {
-    const { topics } = this.#around;
+    const { topics } = this.#context;
     const problem = `Topic ${topic} has lost its beginning, so its table lacks the rows that have not been written since.`;
     if (topics.tables.get(topic) === "plain" || metadata !== void 0 || cleanup === void 0)
       return this.#warn(
@@ -8575,17 +8575,17 @@ ${topics.confirmAdvice("the table does not need these rows", topic, "--to-earlie
     );
   }
   #fix(topic) {
-    return snapshotAdvice(this.#around.settings.cluster.bootstrap[0], topic);
+    return snapshotAdvice(this.#context.settings.cluster.bootstrap[0], topic);
   }
   async #firstOffsets(partitions) {
     const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp: import_api13.EARLIEST }));
-    return (await (0, import_api13.listOffsets)(this.#around.cluster, queries)).map((found) => {
+    return (await (0, import_api13.listOffsets)(this.#context.cluster, queries)).map((found) => {
       if (found.error !== void 0) throw found.error;
       return found.offset;
     });
   }
   #warn(message) {
-    if (!this.#warned.has(message)) this.#around.settings.warn(message);
+    if (!this.#warned.has(message)) this.#context.settings.warn(message);
     this.#warned.add(message);
   }
 };
@@ -8596,7 +8596,7 @@ var DAY_MS4 = 864e5;
 var TaskSet = class {
   running = [];
   tableInputs;
-  #around;
+  #context;
   #consumer;
   #alarm;
   #host;
@@ -8606,11 +8606,11 @@ var TaskSet = class {
   #replicas = /* @__PURE__ */ new Map();
   #globalFeeds = /* @__PURE__ */ new Map();
   #isChecking = false;
-  constructor(around2, consumer, writer, alarm) {
-    const { settings, topology, topics, folder, memory, badRecords } = around2;
+  constructor(context, consumer, writer, alarm) {
+    const { settings, topology, topics, folder, memory, badRecords } = context;
     const { applicationId, holdsUpdates } = settings;
-    this.tableInputs = new TableInputs(around2);
-    this.#around = around2;
+    this.tableInputs = new TableInputs(context);
+    this.#context = context;
     this.#consumer = consumer;
     this.#alarm = alarm;
     this.#plans = new Map(
@@ -8637,11 +8637,11 @@ var TaskSet = class {
       ),
       nowMs: () => Date.now(),
       partitionCount: (topic) => topics.countOf(topic),
-      leaderEpoch: (topic, partition) => around2.cluster.topic(topic)?.partitions[partition]?.leaderEpoch,
+      leaderEpoch: (topic, partition) => context.cluster.topic(topic)?.partitions[partition]?.leaderEpoch,
       write: writer.write,
       wake: alarm.wake
     };
-    this.#restorer = new Restorer(around2, alarm);
+    this.#restorer = new Restorer(context, alarm);
   }
   /** The global tables, once they have reached the end that their topics had at the start. No task runs without them. */
   get globals() {
@@ -8668,7 +8668,7 @@ var TaskSet = class {
   }
   /** For each changelog of windows, the timestamp before which its records belong to expired rows. */
   expired() {
-    const { extraRetentionMs } = this.#around.settings;
+    const { extraRetentionMs } = this.#context.settings;
     return [...this.#replicas.values()].flatMap(
       ({ duty, feeds }) => (duty?.running ? feeds : []).map(({ topic, partition, store }) => ({
         topic,
@@ -8694,13 +8694,13 @@ var TaskSet = class {
   copies() {
     const copyOf2 = ({ duty, feeds }) => ({
       offset: sum(feeds.map(({ offset }) => offset)),
-      isWarm: duty?.running !== void 0 || sum(feeds.map(({ lag }) => lag)) <= this.#around.settings.acceptableLag
+      isWarm: duty?.running !== void 0 || sum(feeds.map(({ lag }) => lag)) <= this.#context.settings.acceptableLag
     });
     return Object.fromEntries(Array.from(this.#replicas, ([id, replica]) => [id, copyOf2(replica)]));
   }
   /** Follows the partitions of global tables that it does not follow yet. */
   followGlobals() {
-    const { topology, topics } = this.#around;
+    const { topology, topics } = this.#context;
     const feeds = topology.globalTables.flatMap(({ source, store }) => {
       const [topic, rows] = [source.topics[0].name, this.#host.globals.store(store.name)];
       return Array.from(
@@ -8729,7 +8729,7 @@ var TaskSet = class {
       if (running === void 0) continue;
       this.#consumer.pause(running.task.inputs);
       this.running = this.running.filter((other) => other !== running);
-      running.close(this.#around.settings.warn);
+      running.close(this.#context.settings.warn);
       for (const { table } of replica.state.stores) table.position.currentAtMs = Date.now();
       this.#restorer.follow(replica.feeds);
     }
@@ -8758,7 +8758,7 @@ var TaskSet = class {
       if (duty?.starts === void 0 || duty.running || !feeds.every(({ isRestored }) => isRestored) || !this.globals)
         continue;
       this.#restorer.unfollow(feeds);
-      for (const feed of feeds) this.#around.topics.checkWhole(feed, duty.starts);
+      for (const feed of feeds) this.#context.topics.checkWhole(feed, duty.starts);
       state.checkpoint();
       for (const start2 of duty.starts) this.#consumer.seek(start2, start2.offset);
       const committed = new Map(duty.starts.map(({ topic, metadata = "" }) => [topic, metadata]));
@@ -8768,10 +8768,10 @@ var TaskSet = class {
         duty.running = new RunningTask(
           task,
           this.#consumer,
-          this.#around.settings.maxIdleMs,
+          this.#context.settings.maxIdleMs,
           this.#room,
           duty.starts,
-          this.#around.topics.history,
+          this.#context.topics.history,
           duty.captured
         )
       );
@@ -8790,12 +8790,12 @@ var TaskSet = class {
   #expireOld(store) {
     const { retentionMs } = store.table.plan;
     if (retentionMs !== void 0)
-      store.expire(store.latestMs() - retentionMs - Math.max(DAY_MS4, this.#around.settings.extraRetentionMs));
+      store.expire(store.latestMs() - retentionMs - Math.max(DAY_MS4, this.#context.settings.extraRetentionMs));
   }
   /** The files go back to their last checkpoints. */
   close() {
     this.#restorer.close();
-    for (const { task } of this.running.splice(0)) task.close(this.#around.settings.warn);
+    for (const { task } of this.running.splice(0)) task.close(this.#context.settings.warn);
     for (const { state } of this.#replicas.values()) state.close();
     this.#replicas.clear();
     this.#host.globals.close();
@@ -8805,7 +8805,7 @@ var TaskSet = class {
     return `${this.#plans.get(topic)?.id}_${partition}`;
   }
   #open(id) {
-    const { topology, folder, memory, settings } = this.#around;
+    const { topology, folder, memory, settings } = this.#context;
     const [planId, partition] = id.split("_").map(Number);
     const plan = topology.subtopologies.find((one) => one.id === planId);
     const state = new TaskState(folder.fileOf(id), `task ${id}`, plan.stores, memory);
@@ -8835,7 +8835,7 @@ var TaskSet = class {
   /** Where partitions without a committed offset begin. */
   async #firstOffsets(partitions, reset = this.#consumer.settings.autoOffsetReset) {
     if (partitions.length === 0) return [];
-    const { cluster, topics } = this.#around;
+    const { cluster, topics } = this.#context;
     const chosen = typeof reset === "object" ? Math.max(0, Date.now() - reset.agoMs) : reset === "latest" ? import_api14.LATEST : import_api14.EARLIEST;
     const queries = partitions.map((one) => ({
       ...one,
@@ -8899,7 +8899,7 @@ var Writer = class {
   hasWritten = false;
   hasRoom = true;
   producer;
-  #around;
+  #context;
   /**
    * The records that wait for the commit. Without transactions, the commit writes them in a safe order. With `mapAsync`, no
    * transaction may be open while calls run, because one record can start any number of calls.
@@ -8907,16 +8907,16 @@ var Writer = class {
   #kept;
   #keptBytes = 0;
   #failure;
-  constructor(around2) {
-    const { applicationId, isExactlyOnce, producer } = around2.settings;
-    const hasAsync = around2.topology.subtopologies.some(
+  constructor(context) {
+    const { applicationId, isExactlyOnce, producer } = context.settings;
+    const hasAsync = context.topology.subtopologies.some(
       ({ nodes }) => nodes.some(({ kind }) => kind === "async")
     );
-    this.#around = around2;
-    this.#kept = (isExactlyOnce ? hasAsync : around2.topics.changelogs.size > 0) ? [] : void 0;
-    this.producer = new import_api15.Producer(around2.cluster, {
+    this.#context = context;
+    this.#kept = (isExactlyOnce ? hasAsync : context.topics.changelogs.size > 0) ? [] : void 0;
+    this.producer = new import_api15.Producer(context.cluster, {
       ...producer,
-      ...isExactlyOnce && { transactionalId: transactionalIdOf(applicationId, around2.processId) },
+      ...isExactlyOnce && { transactionalId: transactionalIdOf(applicationId, context.processId) },
       onFailure: (error, record) => this.#fail(error, record)
     });
   }
@@ -8925,7 +8925,7 @@ var Writer = class {
   }
   /** The first call also settles the transaction of the writer before this one. */
   async begin() {
-    if (this.#around.settings.isExactlyOnce) await this.producer.begin();
+    if (this.#context.settings.isExactlyOnce) await this.producer.begin();
   }
   write = (record, callback) => {
     this.hasWritten = true;
@@ -8945,7 +8945,7 @@ var Writer = class {
    * group has now.
    */
   async commit(offsets, consumer, former = []) {
-    const { settings, topics } = this.#around;
+    const { settings, topics } = this.#context;
     const { producer } = this;
     const kept = this.#kept?.splice(0) ?? [];
     this.#keptBytes = 0;
@@ -9012,7 +9012,7 @@ var Shift = class {
   writer;
   /** Whether it has committed a record. */
   hasProgressed = false;
-  #around;
+  #context;
   #consumer;
   #watermarks;
   #bell = new AbortController();
@@ -9025,13 +9025,13 @@ var Shift = class {
   #turn = 0;
   /** A commit is due, and waits for the calls of `mapAsync`. */
   #isSettling = false;
-  constructor(around2, consumer) {
-    this.#around = around2;
+  constructor(context, consumer) {
+    this.#context = context;
     this.#consumer = consumer;
-    this.#purgeAtMs = performance.now() + around2.settings.purgeIntervalMs;
-    this.#watermarks = new Watermarks(around2, this.wake);
-    this.writer = new Writer(around2);
-    this.tasks = new TaskSet(around2, consumer, this.writer, this);
+    this.#purgeAtMs = performance.now() + context.settings.purgeIntervalMs;
+    this.#watermarks = new Watermarks(context, this.wake);
+    this.writer = new Writer(context);
+    this.tasks = new TaskSet(context, consumer, this.writer, this);
   }
   wake = () => this.#bell.abort(null);
   fail = (error) => {
@@ -9042,10 +9042,10 @@ var Shift = class {
   async step() {
     const records = await this.#consumer.poll({ timeoutMs: this.#waitMs(), signal: this.#bell.signal });
     this.#answerBell();
-    const admitted = this.#around.schemas.admit(this.#consumer, records);
+    const admitted = this.#context.schemas.admit(this.#consumer, records);
     this.#hand(admitted);
     this.#noteLags();
-    if (admitted !== records) await this.#around.schemas.pause();
+    if (admitted !== records) await this.#context.schemas.pause();
     const count = this.tasks.running.length;
     this.tasks.startRestored();
     if (this.tasks.running.length > count) await this.commit();
@@ -9064,7 +9064,7 @@ var Shift = class {
   async commit({ withFiles = false } = {}) {
     const { tasks, writer } = this;
     await this.#settle();
-    this.#around.schemas.checkNoneMissed();
+    this.#context.schemas.checkNoneMissed();
     this.#isSettling = false;
     if (writer.hasWritten && this.#offsets().flat().length === 0)
       await this.#consumer.position(tasks.running[0].task.inputs[0]);
@@ -9087,7 +9087,7 @@ var Shift = class {
       this.#checkpointAtMs = performance.now() + CHECKPOINT_MS;
     }
     if (performance.now() >= this.#purgeAtMs) this.#purge(offsets);
-    this.#commitAtMs = performance.now() + this.#around.settings.commitIntervalMs;
+    this.#commitAtMs = performance.now() + this.#context.settings.commitIntervalMs;
   }
   #waitMs() {
     const { running, globals } = this.tasks;
@@ -9131,7 +9131,7 @@ var Shift = class {
       for (let stride = 1; next.isReady; stride = Math.min(2 * stride, MAX_STRIDE_RECORDS)) {
         for (let count = 0; count < stride && next.processNext(); count++) {
           processed += 1;
-          if (this.#around.memory.isFull) this.#makeRoom();
+          if (this.#context.memory.isFull) this.#makeRoom();
         }
         if (!this.writer.hasRoom || performance.now() > endMs) return processed;
       }
@@ -9140,7 +9140,7 @@ var Shift = class {
   }
   #makeRoom() {
     for (const { task } of this.tasks.running) task.flush();
-    this.#around.memory.shed();
+    this.#context.memory.shed();
   }
   /** Waits for the calls of `mapAsync`. A flush may cause further calls, and a result further updates. */
   async #settle() {
@@ -9164,12 +9164,12 @@ var Shift = class {
   /** Returns the offsets of each running task. */
   #offsets() {
     const positions = this.#positions();
-    const marks = this.#around.settings.formerMarks.map((name) => [name, 1]);
+    const marks = this.#context.settings.formerMarks.map((name) => [name, 1]);
     return this.tasks.running.map((running) => running.offsets(positions, marks));
   }
   /** Repartition topics and the changelogs of windows have no retention, so only this call frees their space. */
   #purge(committed) {
-    const { cluster, topics, settings } = this.#around;
+    const { cluster, topics, settings } = this.#context;
     const read2 = committed.filter(({ topic }) => topics.repartitions.includes(topic));
     const expired = this.tasks.expired().filter(({ topic }) => topics.isPurged(topic));
     if (read2.length + expired.length === 0) return;
@@ -9208,7 +9208,7 @@ var Worker = class {
   /** All processes, by the latest rebalance. */
   peers = [];
   processed = 0;
-  #around;
+  #context;
   #consumer;
   #idleFiles;
   #shift;
@@ -9220,10 +9220,10 @@ var Worker = class {
   #isChecking = false;
   #refusedSinceMs;
   /** `address` is where the process answers queries. */
-  constructor(around2, address) {
-    const { cluster, settings, topology, processId } = around2;
-    this.#around = around2;
-    this.#idleFiles = new IdleFiles(around2);
+  constructor(context, address) {
+    const { cluster, settings, topology, processId } = context;
+    this.#context = context;
+    this.#idleFiles = new IdleFiles(context);
     const assignor = assignorOf(
       topology,
       settings,
@@ -9245,19 +9245,19 @@ var Worker = class {
     return this.#shift?.tasks;
   }
   get state() {
-    if (performance.now() - this.#around.topics.heardAtMs > this.#consumer.settings.sessionTimeoutMs + CHORES_MS)
+    if (performance.now() - this.#context.topics.heardAtMs > this.#consumer.settings.sessionTimeoutMs + CHORES_MS)
       return "disconnected";
     const { tasks } = this;
     if (tasks === void 0 || tasks.isRestoring) return "restoring";
-    if (this.#around.topics.sources.length === 0) return "running";
+    if (this.#context.topics.sources.length === 0) return "running";
     return this.#own?.active.every((id) => tasks.stateOf(id)) ? "running" : "joining";
   }
   get #own() {
-    return this.peers.find(({ processId }) => processId === this.#around.processId);
+    return this.peers.find(({ processId }) => processId === this.#context.processId);
   }
   /** Works until `stop`, and then commits and leaves the group. */
   async run(stop, afterStep) {
-    const { folder, settings, topics, schemas } = this.#around;
+    const { folder, settings, topics, schemas } = this.#context;
     stop.addEventListener("abort", () => this.#shift?.wake());
     const checks = setInterval(() => this.#checkTopics(), CHORES_MS);
     try {
@@ -9295,7 +9295,7 @@ var Worker = class {
     this.#shift?.fail(error);
   }
   async #work(stop, afterStep) {
-    const shift = this.#shift = new Shift(this.#around, this.#consumer);
+    const shift = this.#shift = new Shift(this.#context, this.#consumer);
     shift.tasks.followGlobals();
     await shift.writer.begin();
     this.#arrange(shift);
@@ -9304,7 +9304,7 @@ var Worker = class {
       try {
         this.processed += await shift.step();
       } catch (error) {
-        if (error instanceof import_api17.NoPositionError && this.#around.topics.tables.get(error.topic) === "captured")
+        if (error instanceof import_api17.NoPositionError && this.#context.topics.tables.get(error.topic) === "captured")
           throw await shift.tasks.tableInputs.lossIn(error.topic);
         if (!this.#waitsForTakeOver(error)) throw error;
       }
@@ -9314,7 +9314,7 @@ var Worker = class {
     await shift.commit({ withFiles: true });
     this.#reportStraggler(shift);
     if (this.peers.length === 1 && shift.tasks.running.some(({ isAheadOfOffsets }) => isAheadOfOffsets))
-      this.#around.settings.warn(
+      this.#context.settings.warn(
         "Stopping. Some records still wait for their turn, and the next start takes them. Java would repeat the records after them. Before you change to Java, stop the producers of its input, and run it until its lag is 0."
       );
   }
@@ -9327,7 +9327,7 @@ var Worker = class {
     });
   }
   #subscribe() {
-    const { topics, settings } = this.#around;
+    const { topics, settings } = this.#context;
     this.#isSubscribed = true;
     if (topics.sources.length === 0) return;
     this.#consumer.subscribe(topics.sources, {
@@ -9363,7 +9363,7 @@ var Worker = class {
   }
   #onOutcome(outcome) {
     if ("refusal" in outcome) return this.interrupt(new StreamsError(outcome.refusal));
-    const { folder, processId, topics } = this.#around;
+    const { folder, processId, topics } = this.#context;
     const stays = (peer) => outcome.peers.some((other) => other.processId === peer.processId);
     if (this.peers.find(stays)?.processId === processId) {
       for (const peer of this.peers) if (!stays(peer)) void this.#fence(peer.processId);
@@ -9396,7 +9396,7 @@ var Worker = class {
     if (place === void 0 || performance.now() < this.#stragglerWarnedMs + STRAGGLER_WARNING_MS) return;
     this.#stragglerWarnedMs = performance.now();
     for (const running of tasks.running) running.straggler = void 0;
-    this.#around.settings.warn(
+    this.#context.settings.warn(
       `The record at ${placeText(place)} has come after its turn, because its input had been idle or far behind. It is processed, but a replay may give other results. To wait longer for idle inputs, raise max.task.idle.ms.`
     );
   }
@@ -9404,7 +9404,7 @@ var Worker = class {
     const wait = tasks.running.find(({ awaitsLoad }) => awaitsLoad)?.awaitsLoad;
     if (wait === void 0 || performance.now() < this.#delayWarnedMs + DELAY_WARNING_MS) return;
     this.#delayWarnedMs = performance.now();
-    this.#around.settings.warn(
+    this.#context.settings.warn(
       `The record at ${placeText(wait.record)} has no row to join yet, and topic ${wait.table} keeps getting new keys with old times. This record and the ones after it wait until its row comes or that load ends. To join only the rows that have arrived, set max.task.idle.ms=0.`
     );
   }
@@ -9413,18 +9413,18 @@ var Worker = class {
     if (delay === void 0 || performance.now() < this.#delayWarnedMs + DELAY_WARNING_MS) return;
     this.#delayWarnedMs = performance.now();
     const where = delay.timeMs < 0 ? "has not begun" : `is at ${timeText(delay.timeMs)}`;
-    this.#around.settings.warn(
+    this.#context.settings.warn(
       `A record of task ${task.id} has waited for ${Math.round(delay.forMs / 1e3)} s, because topic ${delay.topic}, partition ${delay.partition}, ${where}. Check the process that has this partition, and the timestamps and open transactions of its producer.`
     );
   }
   #checkTopics() {
     if (this.#isChecking) return;
     this.#isChecking = true;
-    void this.#around.topics.check().catch((error) => passes(error) || this.interrupt(error)).finally(() => this.#isChecking = false);
+    void this.#context.topics.check().catch((error) => passes(error) || this.interrupt(error)).finally(() => this.#isChecking = false);
   }
   #waitsForTakeOver(error) {
     if (!(error instanceof import_api17.KafkaError && error.error === "INCONSISTENT_GROUP_PROTOCOL")) return false;
-    const { warn, applicationId, giveUpMs } = this.#around.settings;
+    const { warn, applicationId, giveUpMs } = this.#context.settings;
     const limitMs = Math.min(TAKE_OVER_MS, giveUpMs);
     if (this.#refusedSinceMs === void 0)
       warn(`${reasonOf(explained(error, applicationId))} Waiting for up to ${limitMs / 1e3} s.`);
@@ -9432,7 +9432,7 @@ var Worker = class {
   }
   /** This process has the folder's lock, so the process that has left the note is dead. */
   async #buryPredecessor() {
-    const { cluster, settings, folder } = this.#around;
+    const { cluster, settings, folder } = this.#context;
     const { processId, memberId } = folder.formerNote;
     if (processId !== void 0) await this.#fence(processId);
     if (memberId && settings.consumer.groupInstanceId === void 0)
@@ -9440,7 +9440,7 @@ var Worker = class {
       });
   }
   async #fence(processId) {
-    const { cluster, settings } = this.#around;
+    const { cluster, settings } = this.#context;
     if (settings.isExactlyOnce)
       await (0, import_api17.fenceProducer)(cluster, transactionalIdOf(settings.applicationId, processId), COURTESY).catch(
         () => {
@@ -9723,7 +9723,7 @@ var KafkaStreams = class {
   #running = withResolvers();
   #ended = withResolvers();
   #phase = "new";
-  #around;
+  #context;
   #worker;
   #server;
   #tooLate;
@@ -9758,19 +9758,19 @@ var KafkaStreams = class {
     if (this.#phase === "new") this.#end();
     if (this.#phase !== "started") return;
     this.#stop.abort();
-    if (this.#worker === void 0) this.#around?.cluster.close();
+    if (this.#worker === void 0) this.#context?.cluster.close();
     const timer = setTimeout(
       () => {
         this.#tooLate = new StreamsError(
           `The application could not commit within ${timeoutMs} ms. The next start continues from the last commit.`
         );
         this.#worker?.interrupt(this.#tooLate);
-        this.#around?.cluster.close();
+        this.#context?.cluster.close();
       },
       Math.min(timeoutMs, 2 ** 31 - 1)
     );
     const notice = setTimeout(
-      () => this.#around?.settings.warn(`Stopping. The last commit may take up to ${timeoutMs / 1e3} s.`),
+      () => this.#context?.settings.warn(`Stopping. The last commit may take up to ${timeoutMs / 1e3} s.`),
       STOP_NOTICE_MS
     );
     await this.ended.finally(() => [timer, notice].forEach(clearTimeout));
@@ -9780,9 +9780,9 @@ var KafkaStreams = class {
       state: this.#phase === "started" ? this.#worker?.state ?? "joining" : this.#phase,
       tasks: this.#worker?.tasks?.status() ?? [],
       processed: this.#worker?.processed ?? 0,
-      badRecords: { skipped: 0, deadLetters: 0, late: 0, null: 0, ...this.#around?.badRecords.counts },
-      unmatched: this.#around?.badRecords.unmatched ?? 0,
-      cacheBytes: this.#around?.memory.usedBytes ?? 0,
+      badRecords: { skipped: 0, deadLetters: 0, late: 0, null: 0, ...this.#context?.badRecords.counts },
+      unmatched: this.#context?.badRecords.unmatched ?? 0,
+      cacheBytes: this.#context?.memory.usedBytes ?? 0,
       queryAddress: this.#server?.address
     };
   }
@@ -9803,7 +9803,7 @@ var KafkaStreams = class {
   }
   #queries() {
     if (this.#phase === "started" && this.#worker !== void 0)
-      return new Queries(this.#around, this.#worker);
+      return new Queries(this.#context, this.#worker);
     throw new StoreUnavailableError(
       `The application is ${this.status().state}. Stores answer between start() and close().`
     );
@@ -9835,7 +9835,7 @@ var KafkaStreams = class {
     if (this.#stop.signal.aborted) return;
     const cluster = new import_api18.Cluster({ ...settings.cluster, onRetry: outageWarner(settings) });
     const ended = new AbortController();
-    const around2 = this.#around = {
+    const context = this.#context = {
       processId: (0, import_node_crypto4.randomUUID)(),
       topology,
       settings,
@@ -9847,30 +9847,30 @@ var KafkaStreams = class {
       folder: new StateFolder(settings.stateDir, settings.applicationId)
     };
     try {
-      this.#server = await serveQueries(around2, {
+      this.#server = await serveQueries(context, {
         queries: () => this.#queries(),
         status: () => this.status()
       });
-      await around2.topics.prepare(around2.folder.formerNote.changelogs ?? []);
-      await around2.schemas.open();
-      await previewInputs(around2, this.#stop.signal);
+      await context.topics.prepare(context.folder.formerNote.changelogs ?? []);
+      await context.schemas.open();
+      await previewInputs(context, this.#stop.signal);
       if (settings.maxIdleMs >= 0)
         for (const { order } of topology.subtopologies)
           order.warnings.forEach((warning) => settings.warnUntilAccepted(warning));
       const offsets = await (0, import_api18.listGroupOffsets)(cluster, settings.applicationId);
-      const own = offsets.filter(({ topic }) => around2.topics.sources.includes(topic));
+      const own = offsets.filter(({ topic }) => context.topics.sources.includes(topic));
       const inherited = withFormerOrder(withFormerDefault(settings, topology, offsets), topology, own);
-      const possible = await withPossibleGuarantee(cluster, inherited.settings, around2.processId);
-      this.#worker = new Worker({ ...around2, ...inherited, settings: possible }, this.#server?.address);
+      const possible = await withPossibleGuarantee(cluster, inherited.settings, context.processId);
+      this.#worker = new Worker({ ...context, ...inherited, settings: possible }, this.#server?.address);
       await this.#worker.run(this.#stop.signal, afterStep);
     } catch (error) {
       if (this.#tooLate !== void 0 || !(error instanceof import_api18.ClosedError))
-        throw this.#tooLate ?? withResetAdvice(explained(error, settings.applicationId), around2.topics.resetAdvice);
+        throw this.#tooLate ?? withResetAdvice(explained(error, settings.applicationId), context.topics.resetAdvice);
     } finally {
       ended.abort();
       this.#server?.close();
       cluster.close();
-      around2.folder.close();
+      context.folder.close();
     }
   }
 };

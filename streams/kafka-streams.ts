@@ -54,7 +54,7 @@ export class KafkaStreams {
   readonly #running = Promise.withResolvers<void>()
   readonly #ended = Promise.withResolvers<void>()
   #phase: 'new' | 'started' | 'closed' | 'failed' = 'new'
-  #around: StreamsContext | undefined
+  #context: StreamsContext | undefined
   #worker: Worker | undefined
   #server: QueryServer | undefined
   #tooLate: StreamsError | undefined
@@ -93,19 +93,19 @@ export class KafkaStreams {
     if (this.#phase === 'new') this.#end()
     if (this.#phase !== 'started') return
     this.#stop.abort()
-    if (this.#worker === undefined) this.#around?.cluster.close()
+    if (this.#worker === undefined) this.#context?.cluster.close()
     const timer = setTimeout(
       () => {
         this.#tooLate = new StreamsError(
           `The application could not commit within ${timeoutMs} ms. The next start continues from the last commit.`,
         )
         this.#worker?.interrupt(this.#tooLate)
-        this.#around?.cluster.close()
+        this.#context?.cluster.close()
       },
       Math.min(timeoutMs, 2 ** 31 - 1),
     )
     const notice = setTimeout(
-      () => this.#around?.settings.warn(`Stopping. The last commit may take up to ${timeoutMs / 1000} s.`),
+      () => this.#context?.settings.warn(`Stopping. The last commit may take up to ${timeoutMs / 1000} s.`),
       STOP_NOTICE_MS,
     )
     await this.ended.finally(() => [timer, notice].forEach(clearTimeout))
@@ -116,9 +116,9 @@ export class KafkaStreams {
       state: this.#phase === 'started' ? (this.#worker?.state ?? 'joining') : this.#phase,
       tasks: this.#worker?.tasks?.status() ?? [],
       processed: this.#worker?.processed ?? 0,
-      badRecords: { skipped: 0, deadLetters: 0, late: 0, null: 0, ...this.#around?.badRecords.counts },
-      unmatched: this.#around?.badRecords.unmatched ?? 0,
-      cacheBytes: this.#around?.memory.usedBytes ?? 0,
+      badRecords: { skipped: 0, deadLetters: 0, late: 0, null: 0, ...this.#context?.badRecords.counts },
+      unmatched: this.#context?.badRecords.unmatched ?? 0,
+      cacheBytes: this.#context?.memory.usedBytes ?? 0,
       queryAddress: this.#server?.address,
     }
   }
@@ -142,7 +142,7 @@ export class KafkaStreams {
 
   #queries(): Queries {
     if (this.#phase === 'started' && this.#worker !== undefined)
-      return new Queries(this.#around!, this.#worker)
+      return new Queries(this.#context!, this.#worker)
     throw new StoreUnavailableError(
       `The application is ${this.status().state}. Stores answer between start() and close().`,
     )
@@ -177,7 +177,7 @@ export class KafkaStreams {
     if (this.#stop.signal.aborted) return
     const cluster = new Cluster({ ...settings.cluster, onRetry: outageWarner(settings) })
     const ended = new AbortController()
-    const around: StreamsContext = (this.#around = {
+    const context: StreamsContext = (this.#context = {
       processId: randomUUID(),
       topology,
       settings,
@@ -189,33 +189,33 @@ export class KafkaStreams {
       folder: new StateFolder(settings.stateDir, settings.applicationId),
     })
     try {
-      this.#server = await serveQueries(around, {
+      this.#server = await serveQueries(context, {
         queries: () => this.#queries(),
         status: () => this.status(),
       })
-      await around.topics.prepare(around.folder.formerNote.changelogs ?? [])
-      await around.schemas.open()
-      await previewInputs(around, this.#stop.signal)
+      await context.topics.prepare(context.folder.formerNote.changelogs ?? [])
+      await context.schemas.open()
+      await previewInputs(context, this.#stop.signal)
       if (settings.maxIdleMs >= 0)
         for (const { order } of topology.subtopologies)
           order.warnings.forEach((warning) => settings.warnUntilAccepted(warning))
       const offsets = await listGroupOffsets(cluster, settings.applicationId)
-      const own = offsets.filter(({ topic }) => around.topics.sources.includes(topic))
+      const own = offsets.filter(({ topic }) => context.topics.sources.includes(topic))
       const inherited = withFormerOrder(withFormerDefault(settings, topology, offsets), topology, own)
-      const possible = await withPossibleGuarantee(cluster, inherited.settings, around.processId)
-      this.#worker = new Worker({ ...around, ...inherited, settings: possible }, this.#server?.address)
+      const possible = await withPossibleGuarantee(cluster, inherited.settings, context.processId)
+      this.#worker = new Worker({ ...context, ...inherited, settings: possible }, this.#server?.address)
       await this.#worker.run(this.#stop.signal, afterStep)
     } catch (error) {
       if (this.#tooLate !== undefined || !(error instanceof ClosedError))
         throw (
           this.#tooLate ??
-          withResetAdvice(explained(error, settings.applicationId), around.topics.resetAdvice)
+          withResetAdvice(explained(error, settings.applicationId), context.topics.resetAdvice)
         )
     } finally {
       ended.abort()
       this.#server?.close()
       cluster.close()
-      around.folder.close()
+      context.folder.close()
     }
   }
 }

@@ -29,7 +29,7 @@ export interface Work {
   readonly leftMs: number
 }
 
-export interface AlerterContext {
+export interface AlerterParts {
   findings(): readonly Finding[]
   canSee(finding: Finding): boolean
   isGone?(finding: Finding): boolean
@@ -59,7 +59,7 @@ export class Alerter implements Office {
   readonly troubles: Troubles
   readonly couriers: readonly Courier[]
   readonly #context: Context
-  readonly #around: AlerterContext
+  readonly #parts: AlerterParts
   readonly #logger: Logger
   readonly #otherNodes: number
   readonly #presences: Heard<Presence>
@@ -80,10 +80,10 @@ export class Alerter implements Office {
   #steppedMs: number
   #isStopping = false
 
-  constructor(context: Context, around: AlerterContext) {
+  constructor(context: Context, parts: AlerterParts) {
     const { settings, clock } = context
     this.#context = context
-    this.#around = around
+    this.#parts = parts
     this.#logger = context.logger
     this.node = settings.self?.id ?? 0
     this.#otherNodes =
@@ -94,14 +94,14 @@ export class Alerter implements Office {
     this.#election = elect(this.#standing, [])
     this.troubles = new Troubles(settings.alerts, settings.nodes.length, this.#steppedMs)
     this.couriers = Object.entries(settings.alerts.channels).map(
-      ([name, channel]) => new Courier(name, channel, around.kinds[channel.kind], context, this),
+      ([name, channel]) => new Courier(name, channel, parts.kinds[channel.kind], context, this),
     )
-    this.#merge(around.stored)
-    this.#ledgers = around.neighbours.share('alerts.ledger', () => this.#ledger)
-    this.#presences = around.neighbours.share<Presence>('alerts.presence', () => ({
+    this.#merge(parts.stored)
+    this.#ledgers = parts.neighbours.share('alerts.ledger', () => this.#ledger)
+    this.#presences = parts.neighbours.share<Presence>('alerts.presence', () => ({
       ...this.#standing,
       busy: this.couriers.filter(({ trip }) => trip !== null).map(({ name }) => name),
-      work: around.work(),
+      work: parts.work(),
     }))
     this.#stopSteps = repeat(
       clock,
@@ -164,7 +164,7 @@ export class Alerter implements Office {
       this.#mergedLedgers.add(value)
       this.#merge(value)
     }
-    const answering = this.#around.neighbours.answering()
+    const answering = this.#parts.neighbours.answering()
     const presences = this.#presences()
     this.#peers = answering.flatMap((node) => presences.get(node)?.value ?? [])
     const own = {
@@ -188,15 +188,15 @@ export class Alerter implements Office {
     this.troubles.update({
       nowMs,
       wallMs,
-      findings: [...this.#around.findings(), ...ofChannels],
-      canSee: (finding) => finding.kind === 'channel-failing' || this.#around.canSee(finding),
-      isGone: (finding) => this.#around.isGone?.(finding) === true,
+      findings: [...this.#parts.findings(), ...ofChannels],
+      canSee: (finding) => finding.kind === 'channel-failing' || this.#parts.canSee(finding),
+      isGone: (finding) => this.#parts.isGone?.(finding) === true,
       ledger: this.#ledger,
       silences: activeSilences(this.#ledger, wallMs),
       plannedNodes: this.#plannedNodes(nowMs, wallMs),
       isReady,
     })
-    this.#around.show([...this.troubles.hiddenFindings(), ...ofChannels])
+    this.#parts.show([...this.troubles.hiddenFindings(), ...ofChannels])
     if (!this.#election.speaks) return
     const { node, troubles } = this
     const episodes = newsOf(this.#ledger, {
@@ -214,15 +214,15 @@ export class Alerter implements Office {
 
   /** The file of a node that has gone silent still counts, because the node may be rebooting as planned. */
   #plannedNodes(nowMs: number, wallMs: number): Set<number> {
-    const answering = this.#around.neighbours.answering()
+    const answering = this.#parts.neighbours.answering()
     const heard = [...this.#presences()].map(([node, { value, heardMs }]) => ({
       work: value.work,
       ageMs: answering.includes(node) ? 0 : Math.abs(wallMs - heardMs),
     }))
-    for (const { work, ageMs } of [{ work: this.#around.work(), ageMs: 0 }, ...heard])
+    for (const { work, ageMs } of [{ work: this.#parts.work(), ageMs: 0 }, ...heard])
       if (work !== null && work.leftMs > ageMs)
         for (const node of work.nodes) this.#plannedUntilMs.set(node, nowMs + AFTER_WORK_MS)
-    if (this.#around.isBooting())
+    if (this.#parts.isBooting())
       for (const { id } of this.#context.settings.nodes) this.#plannedUntilMs.set(id, nowMs + AFTER_WORK_MS)
     return new Set([...this.#plannedUntilMs].flatMap(([node, untilMs]) => (untilMs > nowMs ? [node] : [])))
   }
@@ -242,7 +242,7 @@ export class Alerter implements Office {
     if (json === this.#ledgerJson) return false
     this.#ledger = Object.freeze(next)
     this.#ledgerJson = json
-    this.#storing = this.#around.store(next)
+    this.#storing = this.#parts.store(next)
     return true
   }
 
@@ -252,7 +252,7 @@ export class Alerter implements Office {
     this.#hasNews = true
     this.#announcing = Promise.resolve().then(() => {
       this.#hasNews = false
-      return this.#around.neighbours.announce?.()
+      return this.#parts.neighbours.announce?.()
     })
   }
 

@@ -9,7 +9,7 @@ import {
   type ConsoleHealth,
 } from '../../diagnosis/console-problems.ts'
 import type { Context, Served, Watch } from '../parts.ts'
-import { Alerter, type AlerterContext } from './alerter.ts'
+import { Alerter, type AlerterParts } from './alerter.ts'
 import { alertCalls } from './calls.ts'
 import { KINDS } from './channels/kinds.ts'
 import { KeptFile, readLedger, readWork } from './files.ts'
@@ -25,8 +25,8 @@ const HEALTH_MS = 2_000
 export async function startAlerts(
   context: Context,
   watch: Watch,
-  neighbours: AlerterContext['neighbours'],
-  show: AlerterContext['show'] = () => {},
+  neighbours: AlerterParts['neighbours'],
+  show: AlerterParts['show'] = () => {},
 ): Promise<Served> {
   const { settings, clock, logger } = context
   const inFolder = (name: string): string => path.join(settings.stateFolder, name)

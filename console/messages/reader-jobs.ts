@@ -9,7 +9,7 @@ import { Slots } from './slots.ts'
 export type ReaderContext = Pick<Context, 'clock' | 'logger'> & Partial<Pick<Context, 'settings' | 'secrets'>>
 
 export class ReaderJobs {
-  readonly #around: ReaderContext
+  readonly #context: ReaderContext
   readonly #bounds: Bounds
   readonly #slots = slotsByKind()
   #process: ReaderProcess | undefined
@@ -18,8 +18,8 @@ export class ReaderJobs {
   #cancelCooling = (): void => {}
   #isStopped = false
 
-  constructor(around: ReaderContext, bounds: Bounds) {
-    this.#around = around
+  constructor(context: ReaderContext, bounds: Bounds) {
+    this.#context = context
     this.#bounds = bounds
   }
 
@@ -33,7 +33,7 @@ export class ReaderJobs {
     input: Jobs[Kind]['input'],
     visit: Pick<Visit, 'signal' | 'clientProperties' | 'token'>,
   ): AsyncGenerator<Jobs[Kind]['item'], void> {
-    const { clock } = this.#around
+    const { clock } = this.#context
     const bounds = this.#bounds
     const seconds = bounds.silenceMs / 1000
     const properties = visit.clientProperties()
@@ -50,7 +50,7 @@ export class ReaderJobs {
     }
     try {
       for (const slots of this.#slots[kind]) await slots.take(over.signal, clock, bounds.queueMs)
-      const job = { kind, input, bounds, properties, registry: await registryAccessOf(this.#around) }
+      const job = { kind, input, bounds, properties, registry: await registryAccessOf(this.#context) }
       const reader = this.#use(over.signal)
       over.signal.addEventListener('abort', () => reader.cancel(id, over.signal.reason))
       for (let order: Order = { id, job }; ; order = { id, step: 'next' }) {
@@ -89,13 +89,13 @@ export class ReaderJobs {
     until.throwIfAborted()
     if (this.#isStopped) throw stopping()
     if (!this.#process?.isUsable)
-      this.#process = new ReaderProcess(this.#bounds.memoryBytes, this.#around.logger)
+      this.#process = new ReaderProcess(this.#bounds.memoryBytes, this.#context.logger)
     this.#cancelCooling()
     this.#running += 1
     until.addEventListener('abort', () => {
       this.#running -= 1
       if (this.#running === 0 && !this.#isStopped)
-        this.#cancelCooling = this.#around.clock.after(this.#bounds.warmMs, () =>
+        this.#cancelCooling = this.#context.clock.after(this.#bounds.warmMs, () =>
           this.#process?.kill(stopping()),
         )
     })

@@ -30,7 +30,7 @@ interface Rights {
   readonly groups: ReadonlySet<string>
 }
 
-interface Around extends Pick<Context, 'settings' | 'clock'> {
+interface LoginContext extends Pick<Context, 'settings' | 'clock'> {
   readonly snapshot: Changing<ClusterSnapshot>
 }
 
@@ -43,7 +43,7 @@ export class KafkaLogin {
   /** Resolves when Kafka no longer accepts the user and the password, or there is no valid token. */
   readonly revoked: Promise<void>
   readonly #revoke: () => void
-  readonly #around: Around
+  readonly #context: LoginContext
   readonly #options: ClusterOptions
   #rights: Rights = { describesCluster: false, altersCluster: false, topics: new Set(), groups: new Set() }
   /** The snapshot at the start of the last look. That look has checked each of its topics and groups. */
@@ -53,11 +53,11 @@ export class KafkaLogin {
   #sight: { readonly of: Rights; readonly sight: Sight } | undefined
 
   /** Undefined if the user or the password is wrong. Rejects with a KafkaError if the cluster does not answer. */
-  static async open(around: Around, user: string, password: string): Promise<KafkaLogin | undefined> {
+  static async open(context: LoginContext, user: string, password: string): Promise<KafkaLogin | undefined> {
     for (const mechanism of MECHANISMS) {
-      const properties = withPassword(await withoutLogin(around.settings.kafka), mechanism, user, password)
+      const properties = withPassword(await withoutLogin(context.settings.kafka), mechanism, user, password)
       const options = await clusterOptionsOf(new ClientProperties(properties), {})
-      const login = new KafkaLogin(around, user, properties, options)
+      const login = new KafkaLogin(context, user, properties, options)
       try {
         await login.#look()
         return login
@@ -70,17 +70,17 @@ export class KafkaLogin {
 
   /** Rejects with a KafkaError if the brokers refuse the token, or fail although there is no outage. */
   static async withToken(
-    around: Around,
+    context: LoginContext,
     user: string,
     token: () => Promise<string>,
     isOutage: () => boolean,
   ): Promise<KafkaLogin> {
-    const properties = await withoutLogin(around.settings.kafka)
+    const properties = await withoutLogin(context.settings.kafka)
     const options = {
       ...(await clusterOptionsOf(new ClientProperties(properties), {})),
       login: bearer(token),
     }
-    const login = new KafkaLogin(around, user, properties, options, token)
+    const login = new KafkaLogin(context, user, properties, options, token)
     await login.#look().catch((error: unknown) => {
       if (isRefusedLogin(error) || !isOutage()) throw error
       // The provider has vouched for the visitor, who may need to see which nodes are down.
@@ -90,7 +90,7 @@ export class KafkaLogin {
   }
 
   private constructor(
-    around: Around,
+    context: LoginContext,
     user: string,
     properties: Record<string, string>,
     options: ClusterOptions,
@@ -100,9 +100,9 @@ export class KafkaLogin {
     this.user = user
     this.properties = properties
     this.cluster = new Cluster({ ...VISITOR_TIMEOUT, ...options })
-    this.#around = around
+    this.#context = context
     this.#options = options
-    this.#judged = around.snapshot.current
+    this.#judged = context.snapshot.current
     const { promise, resolve } = Promise.withResolvers<void>()
     this.revoked = promise
     this.#revoke = resolve
@@ -119,7 +119,7 @@ export class KafkaLogin {
   /** Keeps the rights recent. It never rejects. */
   async review(): Promise<void> {
     if ((await this.token?.().catch(() => null)) === null) return this.#revoke()
-    const ageMs = this.#around.clock.monotonicMs() - this.#lookedMs
+    const ageMs = this.#context.clock.monotonicMs() - this.#lookedMs
     if (ageMs >= STALE_MS) await this.#refresh()
     else if (ageMs >= FRESH_MS) void this.#refresh()
   }
@@ -136,12 +136,12 @@ export class KafkaLogin {
 
   async sight(): Promise<Sight> {
     await this.review()
-    const hasNew = (): boolean => !isWithin(this.#around.snapshot.current, this.#rights, this.#judged)
+    const hasNew = (): boolean => !isWithin(this.#context.snapshot.current, this.#rights, this.#judged)
     // The visitor may have just made the topic. A look that is under way may be older than the topic.
     if (hasNew()) await this.#looking
     if (hasNew()) await this.#refresh()
     const of = this.#rights
-    const snapshot = this.#around.snapshot.current
+    const snapshot = this.#context.snapshot.current
     // After a restart, the stored alerts have names that the snapshot does not have yet.
     const isWhole = of.describesCluster && snapshot.isComplete && isWithin(snapshot, of)
     if (this.#sight?.of !== of || this.#sight.sight.isWhole !== isWhole) {
@@ -153,7 +153,7 @@ export class KafkaLogin {
 
   /** Each look logs in again, because a broker may keep the open connections of a user who was removed. */
   async #look(): Promise<void> {
-    const snapshot = this.#around.snapshot.current
+    const snapshot = this.#context.snapshot.current
     const cluster = new Cluster({ ...this.#options, ...lookTimeouts(snapshot) })
     try {
       const rights = await rightsOf(cluster, snapshot, this.#rights)
@@ -161,7 +161,7 @@ export class KafkaLogin {
     } finally {
       cluster.close()
       this.#judged = snapshot
-      this.#lookedMs = this.#around.clock.monotonicMs()
+      this.#lookedMs = this.#context.clock.monotonicMs()
     }
   }
 }

@@ -159,8 +159,8 @@ export class Sessions {
     this.#checks += 1
     try {
       const { user, teams, token } = this.signOn!.personOf(await finish())
-      const around = { ...this.#context, snapshot: this.#snapshot }
-      const login = await KafkaLogin.withToken(around, user, token, () => this.#known!.isOutage)
+      const context = { ...this.#context, snapshot: this.#snapshot }
+      const login = await KafkaLogin.withToken(context, user, token, () => this.#known!.isOutage)
       return this.#keep({ ...this.#ticket('sign-on', user), teams }, login)
     } catch (error) {
       if (!isRefusedLogin(error)) throw error

@@ -83,12 +83,12 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
   const known = await keysKnownTo(holder.host, release)
   const unreached =
     present[used.findIndex(({ current, backTo }) => current === release && backTo === undefined)]
-  const around = { holder, known, unreached }
+  const context = { holder, known, unreached }
   const inEffect = (settings: Settings, { inventory }: Node): Settings =>
     withOverrides(settings, view?.image?.brokerConfigs, inventory.id)
   const kept = await Promise.all(
     nodes.map(async (node, index) => {
-      const { plan } = await keptHost(node, places, used[index]!, release, around)
+      const { plan } = await keptHost(node, places, used[index]!, release, context)
       return { ...node, plan: { ...plan, ignored: ignoredKeys(known, inEffect(plan.settings, node)) } }
     }),
   )

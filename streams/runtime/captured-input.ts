@@ -14,7 +14,7 @@ export class CapturedInput implements TopicPartition {
   readonly partition: number
   /** The partition's first offset when the table began, or since then by retention. */
   firstOffset: number
-  readonly #around: StreamsContext
+  readonly #context: StreamsContext
   readonly #tombstonesMs: number
   readonly #partitions: number
   readonly #startedMs = Date.now()
@@ -24,14 +24,14 @@ export class CapturedInput implements TopicPartition {
   /** The value of `#currentMs` that is committed with the offset. */
   #markedMs: number
 
-  constructor(around: StreamsContext, start: PartitionOffset, firstOffset: number, tombstonesMs: number) {
+  constructor(context: StreamsContext, start: PartitionOffset, firstOffset: number, tombstonesMs: number) {
     const marks = new Map(decodeMetadata(start.metadata ?? '')?.marks)
     this.topic = start.topic
     this.partition = start.partition
     this.firstOffset = marks.get(CAPTURED_FROM) ?? firstOffset
-    this.#around = around
+    this.#context = context
     this.#tombstonesMs = tombstonesMs
-    this.#partitions = marks.get(PARTITIONS) ?? around.topics.countOf(start.topic)
+    this.#partitions = marks.get(PARTITIONS) ?? context.topics.countOf(start.topic)
     this.#nextOffset = start.offset
     this.#currentMs = this.#markedMs = marks.get(CURRENT) ?? this.#startedMs
   }
@@ -48,7 +48,7 @@ export class CapturedInput implements TopicPartition {
     waiting: InputRecord | undefined,
     lag: number | undefined,
   ): OffsetMetadata['marks'] {
-    const { topics } = this.#around
+    const { topics } = this.#context
     if (topics.countOf(this.topic) !== this.#partitions)
       throw new StreamsError(
         `Topic ${this.topic} has gained partitions, so the changes of a row may no longer be in order. ${this.#confirmAdvice('the application had read all changes before that')}${refillAdvice(tableOfTopic(this.topic))} ${topics.resetAdvice}`,
@@ -69,7 +69,7 @@ export class CapturedInput implements TopicPartition {
   /** It names only the partitions that the table knows, because new ones have no offset to keep. */
   #confirmAdvice(condition: string): string {
     const partitions = Array.from({ length: this.#partitions }, (_, partition) => partition)
-    return this.#around.topics.confirmAdvice(condition, `${this.topic}:${partitions.join()}`)
+    return this.#context.topics.confirmAdvice(condition, `${this.topic}:${partitions.join()}`)
   }
 
   /** A skipped offset may have been a tombstone. That does no harm before the table's first record. */
@@ -80,7 +80,7 @@ export class CapturedInput implements TopicPartition {
     const limitMs = Math.max(this.#tombstonesMs, this.#currentMs < this.#startedMs ? 0 : MINUTE_MS)
     if (behindMs > limitMs && this.#nextOffset > this.firstOffset) {
       throw new StreamsError(
-        `The table of topic ${this.topic} may have missed deletes in partition ${this.partition}. It has been behind since ${timeText(this.#currentMs)}, and compaction keeps tombstones only for the topic's delete.retention.ms of ${this.#tombstonesMs}. Transactions leave such gaps too. ${this.#confirmAdvice('no row was deleted since then')}${this.#around.topics.resetAdvice}`,
+        `The table of topic ${this.topic} may have missed deletes in partition ${this.partition}. It has been behind since ${timeText(this.#currentMs)}, and compaction keeps tombstones only for the topic's delete.retention.ms of ${this.#tombstonesMs}. Transactions leave such gaps too. ${this.#confirmAdvice('no row was deleted since then')}${this.#context.topics.resetAdvice}`,
       )
     }
     this.#nextOffset = offset

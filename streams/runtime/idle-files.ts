@@ -6,11 +6,11 @@ import type { Copy } from './assignment.ts'
 import type { StreamsContext } from './context.ts'
 
 export class IdleFiles {
-  readonly #around: StreamsContext
+  readonly #context: StreamsContext
   #sinceMs = new Map<string, number>()
 
-  constructor(around: StreamsContext) {
-    this.#around = around
+  constructor(context: StreamsContext) {
+    this.#context = context
   }
 
   /** Adds the idle files to the copies that are open. */
@@ -24,7 +24,7 @@ export class IdleFiles {
   }
 
   sweep(open: Readonly<Record<string, Copy>>): void {
-    const { settings, folder } = this.#around
+    const { settings, folder } = this.#context
     const nowMs = performance.now()
     this.#sinceMs = new Map(this.#idle(open).map((id) => [id, this.#sinceMs.get(id) ?? nowMs]))
     for (const [id, sinceMs] of this.#sinceMs) {
@@ -39,11 +39,11 @@ export class IdleFiles {
   }
 
   #idle(open: Readonly<Record<string, Copy>>): string[] {
-    return this.#around.folder.tasks().filter((id) => open[id] === undefined)
+    return this.#context.folder.tasks().filter((id) => open[id] === undefined)
   }
 
   #offsetOf(id: string): number {
-    const { topology, topics, settings, folder } = this.#around
+    const { topology, topics, settings, folder } = this.#context
     const { stores = [] } = topology.subtopologies.find((plan) => id.startsWith(`${plan.id}_`)) ?? {}
     try {
       const file = new StateFile(folder.fileOf(id), `task ${id}`, stores)

@@ -8,15 +8,15 @@ const LAST_OFFSETS = 16
 /** A partition without a leader must not hold up the others. */
 const TIMEOUT_MS = 10_000
 
-export async function previewInputs(around: StreamsContext, stop: AbortSignal): Promise<void> {
-  const sources = around.topology.subtopologies.flatMap(({ nodes }) =>
+export async function previewInputs(context: StreamsContext, stop: AbortSignal): Promise<void> {
+  const sources = context.topology.subtopologies.flatMap(({ nodes }) =>
     nodes.filter((node) => node.kind === 'source'),
   )
   for (const { topics, preview, value } of sources)
     for (const { name } of preview ? topics : [])
       try {
         const signal = AbortSignal.any([stop, AbortSignal.timeout(TIMEOUT_MS)])
-        const last = await lastRecordsOf(around, name, signal)
+        const last = await lastRecordsOf(context, name, signal)
         await value.schemas?.prepare(
           last.map((record) => record.value),
           signal,
@@ -24,7 +24,7 @@ export async function previewInputs(around: StreamsContext, stop: AbortSignal): 
         if (last.length > 0) preview!(last.sort((a, b) => b.timestamp - a.timestamp))
       } catch (error) {
         if (stop.aborted) return
-        around.settings.warn(
+        context.settings.warn(
           `The last record of topic ${name} cannot be read, so older rows lack the columns that were added later: ${reasonOf(error)}`,
         )
       }

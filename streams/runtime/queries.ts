@@ -27,11 +27,11 @@ const MAX_ROWS = 10_000
 const TIMEOUT_MS = 5000
 
 export class Queries {
-  readonly #around: StreamsContext
+  readonly #context: StreamsContext
   readonly #worker: Worker
 
-  constructor(around: StreamsContext, worker: Worker) {
-    this.#around = around
+  constructor(context: StreamsContext, worker: Worker) {
+    this.#context = context
     this.#worker = worker
   }
 
@@ -48,7 +48,7 @@ export class Queries {
   }
 
   localRows({ store, key, fromMs, toMs }: Question, task: string): Row[] {
-    const query = queryOf(this.#around.topology, store)
+    const query = queryOf(this.#context.topology, store)
     const rows = this.#rowsOf(store, task)
     if (rows === undefined) throw this.#unavailable(store, task)
     const found: Row[] = []
@@ -70,7 +70,7 @@ export class Queries {
 
   /** The task of the key's hash comes first. Other producers may hash differently, so it is the only one just behind a repartition. */
   #tasksOf(name: string, key: Packed | undefined): string[] {
-    const { topology, topics, settings } = this.#around
+    const { topology, topics, settings } = this.#context
     for (const plan of topology.subtopologies) {
       const store = plan.stores.find((one) => one.name === name)
       if (store === undefined) continue
@@ -94,7 +94,7 @@ export class Queries {
   }
 
   async #askOwner({ store, key, fromMs, toMs }: Question, task: string): Promise<Row[]> {
-    const { settings } = this.#around
+    const { settings } = this.#context
     const { address, processId } = this.#ownerOf(task)!
     const subject = `Another process has task ${task} of store ${store}`
     if (address === undefined) throw new RangeError(`${subject}. Give each process a query.listener.`)
@@ -129,7 +129,7 @@ export class Queries {
 
   /** A task without a known owner may come to this process. */
   #isOwn(task: string): boolean {
-    const { processId } = this.#around
+    const { processId } = this.#context
     return (this.#ownerOf(task)?.processId ?? processId) === processId
   }
 

@@ -37,10 +37,10 @@ const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/i
 const MAX_CONNECTIONS = 1000
 
 export async function serveQueries(
-  around: StreamsContext,
+  context: StreamsContext,
   application: Application,
 ): Promise<QueryServer | undefined> {
-  const { listener, token, advertised } = around.settings.query
+  const { listener, token, advertised } = context.settings.query
   if (listener === undefined) return undefined
   const [, host, port] = /^([\w.-]+|\[[\da-f:]+\]):(\d+)$/i.exec(listener) ?? []
   if (host === undefined)
@@ -56,12 +56,12 @@ export async function serveQueries(
         .writeHead(status, { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' })
         .end(`${json}\n`)
     }
-    answer(request, around, application)
+    answer(request, context, application)
       .then(send)
       .catch((error: unknown) => send([statusOf(error), { message: reasonOf(error) }]))
   }
   const onError = (error: Error): void =>
-    around.settings.warn(`query.listener cannot take a connection: ${reasonOf(error)}`)
+    context.settings.warn(`query.listener cannot take a connection: ${reasonOf(error)}`)
   const place = { host: host.replaceAll(/[[\]]/g, ''), port: Number(port) }
   const server = await serve(place, { maxConnections: MAX_CONNECTIONS, onError }, routes).catch(
     (error: unknown) => {
@@ -79,10 +79,10 @@ export async function serveQueries(
 
 async function answer(
   { method, url, headers }: IncomingMessage,
-  around: StreamsContext,
+  context: StreamsContext,
   application: Application,
 ): Promise<Answer> {
-  const { token } = around.settings.query
+  const { token } = context.settings.query
   if (token && !timingSafeEqual(digestOf(headers.authorization ?? ''), digestOf(`Bearer ${token}`)))
     return [401, { message: 'Send the query.token in the header Authorization: Bearer TOKEN.' }]
   if (!token && !isOwnName(askedName(headers)))
@@ -97,7 +97,7 @@ async function answer(
   }
   if (route === 'status') return [application.status().state === 'running' ? 200 : 503, application.status()]
   if (route === 'rows') {
-    if (parameters.get('processId') !== around.processId)
+    if (parameters.get('processId') !== context.processId)
       throw new StoreUnavailableError('Another process listens there now.')
     const bytes = Buffer.from(parameters.get('key') ?? '', 'base64url')
     return [
@@ -107,7 +107,7 @@ async function answer(
   }
   if (route !== 'stores' || key.length === 0)
     return [404, { message: 'Ask for GET /status or GET /stores/NAME/KEY.' }]
-  const query = queryOf(around.topology, store)
+  const query = queryOf(context.topology, store)
   for (const packed of readingsOf(key.join('/'), query)) {
     const entries = (await application.queries().rows({ ...question, key: packed })).map((row) =>
       query.entryOf(row),

@@ -51,16 +51,16 @@ export class Feed implements TopicPartition {
 const REPORT_MS = 1000
 
 export class Restorer {
-  readonly #around: StreamsContext
+  readonly #context: StreamsContext
   readonly #alarm: Alarm
   readonly #consumer: Consumer
   readonly #feeds = new Map<string, Feed>()
 
-  constructor(around: StreamsContext, alarm: Alarm) {
-    const { groupId: _group, groupInstanceId: _instance, ...options } = around.settings.consumer
-    this.#around = around
+  constructor(context: StreamsContext, alarm: Alarm) {
+    const { groupId: _group, groupInstanceId: _instance, ...options } = context.settings.consumer
+    this.#context = context
     this.#alarm = alarm
-    this.#consumer = new Consumer(around.cluster, {
+    this.#consumer = new Consumer(context.cluster, {
       ...options,
       readCommitted: true,
       autoOffsetReset: 'none',
@@ -70,7 +70,7 @@ export class Restorer {
   }
 
   follow(feeds: readonly Feed[]): void {
-    const { topics } = this.#around
+    const { topics } = this.#context
     for (const feed of feeds) {
       const { table } = feed.store
       const topicId = topics.idOf(feed.topic)
@@ -99,7 +99,7 @@ export class Restorer {
     const sinceMs = performance.now()
     await Promise.all([ready, this.#noteCuts(feeds)])
     const ends = await listOffsets(
-      this.#around.cluster,
+      this.#context.cluster,
       feeds.map(({ topic, partition }) => ({ topic, partition, timestamp: LATEST })),
     )
     for (const [index, feed] of feeds.entries()) {
@@ -126,7 +126,7 @@ export class Restorer {
     const feeds = all.filter(({ store }) => store.table.plan.retentionMs !== undefined)
     if (feeds.length === 0) return
     const starts = await listOffsets(
-      this.#around.cluster,
+      this.#context.cluster,
       feeds.map(({ topic, partition }) => ({ topic, partition, timestamp: EARLIEST })),
     )
     for (const [index, start] of starts.entries()) {
@@ -142,10 +142,10 @@ export class Restorer {
     for (;;)
       try {
         const records = await this.#consumer.poll({ timeoutMs: REPORT_MS / 4 })
-        const admitted = this.#around.schemas.admit(this.#consumer, records)
+        const admitted = this.#context.schemas.admit(this.#consumer, records)
         this.#apply(admitted)
         this.#advance()
-        if (admitted !== records) await this.#around.schemas.pause()
+        if (admitted !== records) await this.#context.schemas.pause()
       } catch (error) {
         if (!(error instanceof NoPositionError)) throw error
         const feed = this.#feeds.get(nameOf(error))
@@ -164,7 +164,7 @@ export class Restorer {
   }
 
   #apply(records: readonly ConsumedRecord[]): void {
-    const { memory, badRecords } = this.#around
+    const { memory, badRecords } = this.#context
     const outdated = new Set<Feed>()
     let feed: Feed | undefined
     for (const record of records) {
@@ -207,7 +207,7 @@ export class Restorer {
     if (goal === undefined || goal.reportMs === Infinity || (nowMs < goal.reportMs && !isRestored)) return
     goal.reportMs = isRestored ? Infinity : nowMs + REPORT_MS
     if (isRestored) this.#alarm.wake()
-    this.#around.settings.onRestore({
+    this.#context.settings.onRestore({
       store: store.table.plan.name,
       partition,
       restored: Math.min(offset, goal.end) - goal.from,
@@ -218,7 +218,7 @@ export class Restorer {
 
   #startOver({ store }: Feed, why: string): void {
     if (Object.values(store.table.position.offsets).some((offset) => offset > 0))
-      this.#around.settings.warn(`${store.table.what} is restored from the beginning. ${why}`)
+      this.#context.settings.warn(`${store.table.what} is restored from the beginning. ${why}`)
     store.drop()
     store.table.clear()
     const feeds = [...this.#feeds.values()].filter((feed) => feed.store === store)

@@ -30,7 +30,7 @@ export class Shift {
   readonly writer: Writer
   /** Whether it has committed a record. */
   hasProgressed = false
-  readonly #around: StreamsContext
+  readonly #context: StreamsContext
   readonly #consumer: Consumer
   readonly #watermarks: Watermarks
   #bell = new AbortController()
@@ -44,13 +44,13 @@ export class Shift {
   /** A commit is due, and waits for the calls of `mapAsync`. */
   #isSettling = false
 
-  constructor(around: StreamsContext, consumer: Consumer) {
-    this.#around = around
+  constructor(context: StreamsContext, consumer: Consumer) {
+    this.#context = context
     this.#consumer = consumer
-    this.#purgeAtMs = performance.now() + around.settings.purgeIntervalMs
-    this.#watermarks = new Watermarks(around, this.wake)
-    this.writer = new Writer(around)
-    this.tasks = new TaskSet(around, consumer, this.writer, this)
+    this.#purgeAtMs = performance.now() + context.settings.purgeIntervalMs
+    this.#watermarks = new Watermarks(context, this.wake)
+    this.writer = new Writer(context)
+    this.tasks = new TaskSet(context, consumer, this.writer, this)
   }
 
   readonly wake = (): void => this.#bell.abort(null)
@@ -64,10 +64,10 @@ export class Shift {
   async step(): Promise<number> {
     const records = await this.#consumer.poll({ timeoutMs: this.#waitMs(), signal: this.#bell.signal })
     this.#answerBell()
-    const admitted = this.#around.schemas.admit(this.#consumer, records)
+    const admitted = this.#context.schemas.admit(this.#consumer, records)
     this.#hand(admitted)
     this.#noteLags()
-    if (admitted !== records) await this.#around.schemas.pause()
+    if (admitted !== records) await this.#context.schemas.pause()
     const count = this.tasks.running.length
     this.tasks.startRestored()
     // A start at the latest offset must be committed, or a crash would skip the records since then.
@@ -89,7 +89,7 @@ export class Shift {
   async commit({ withFiles = false } = {}): Promise<void> {
     const { tasks, writer } = this
     await this.#settle()
-    this.#around.schemas.checkNoneMissed()
+    this.#context.schemas.checkNoneMissed()
     this.#isSettling = false
     // A position is unknown while auto.offset.reset moves it.
     if (writer.hasWritten && this.#offsets().flat().length === 0)
@@ -116,7 +116,7 @@ export class Shift {
       this.#checkpointAtMs = performance.now() + CHECKPOINT_MS
     }
     if (performance.now() >= this.#purgeAtMs) this.#purge(offsets)
-    this.#commitAtMs = performance.now() + this.#around.settings.commitIntervalMs
+    this.#commitAtMs = performance.now() + this.#context.settings.commitIntervalMs
   }
 
   #waitMs(): number {
@@ -165,7 +165,7 @@ export class Shift {
       for (let stride = 1; next.isReady; stride = Math.min(2 * stride, MAX_STRIDE_RECORDS)) {
         for (let count = 0; count < stride && next.processNext(); count++) {
           processed += 1
-          if (this.#around.memory.isFull) this.#makeRoom()
+          if (this.#context.memory.isFull) this.#makeRoom()
         }
         if (!this.writer.hasRoom || performance.now() > endMs) return processed
       }
@@ -175,7 +175,7 @@ export class Shift {
 
   #makeRoom(): void {
     for (const { task } of this.tasks.running) task.flush()
-    this.#around.memory.shed()
+    this.#context.memory.shed()
   }
 
   /** Waits for the calls of `mapAsync`. A flush may cause further calls, and a result further updates. */
@@ -203,13 +203,13 @@ export class Shift {
   /** Returns the offsets of each running task. */
   #offsets(): PartitionOffset[][] {
     const positions = this.#positions()
-    const marks = this.#around.settings.formerMarks.map((name) => [name, 1] as const)
+    const marks = this.#context.settings.formerMarks.map((name) => [name, 1] as const)
     return this.tasks.running.map((running) => running.offsets(positions, marks))
   }
 
   /** Repartition topics and the changelogs of windows have no retention, so only this call frees their space. */
   #purge(committed: readonly PartitionOffset[]): void {
-    const { cluster, topics, settings } = this.#around
+    const { cluster, topics, settings } = this.#context
     const read = committed.filter(({ topic }) => topics.repartitions.includes(topic))
     const expired = this.tasks.expired().filter(({ topic }) => topics.isPurged(topic))
     if (read.length + expired.length === 0) return

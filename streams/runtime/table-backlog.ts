@@ -9,7 +9,7 @@ import type { StreamsContext } from './context.ts'
 const MIN_BEHIND_MS = 600_000
 
 export class TableBacklog {
-  readonly #around: StreamsContext
+  readonly #context: StreamsContext
   readonly #topic: string
   readonly #warn: (message: string) => void
   readonly #isJoined: boolean
@@ -22,18 +22,18 @@ export class TableBacklog {
   isChecked: boolean
 
   constructor(
-    around: StreamsContext,
+    context: StreamsContext,
     start: PartitionOffset,
     isJoined: boolean,
     warn: (message: string) => void,
   ) {
-    this.#around = around
+    this.#context = context
     this.#topic = start.topic
     this.#warn = warn
     this.#nextOffset = start.offset
     this.#timeMs = decodeMetadata(start.metadata ?? '')?.timeMs ?? -1
     this.#isJoined = isJoined
-    this.#needsDeletes = this.#timeMs >= 0 && around.topics.tables.get(start.topic) === 'plain'
+    this.#needsDeletes = this.#timeMs >= 0 && context.topics.tables.get(start.topic) === 'plain'
     this.isChecked = !isJoined && !this.#needsDeletes
   }
 
@@ -50,7 +50,7 @@ export class TableBacklog {
   }
 
   async #reportGap(behindMs: number): Promise<void> {
-    const { cluster, topics } = this.#around
+    const { cluster, topics } = this.#context
     const { entries } = (await describeConfigs(cluster, [{ type: 'topic', name: this.#topic }]))[0]!
     const { isCompacted, deleteRetentionMs } = cleanupIn(entries)
     const lagMs = Number(entries.find(({ name }) => name === 'min.compaction.lag.ms')?.value ?? 0)

@@ -11,16 +11,16 @@ import type { StreamsContext } from './context.ts'
 import { TableBacklog } from './table-backlog.ts'
 
 export class TableInputs {
-  readonly #around: StreamsContext
+  readonly #context: StreamsContext
   readonly #warned = new Set<string>()
 
-  constructor(around: StreamsContext) {
-    this.#around = around
+  constructor(context: StreamsContext) {
+    this.#context = context
   }
 
   /** Checks the offsets at which a task starts, and returns its captured inputs. */
   async open(all: readonly PartitionOffset[]): Promise<CapturedInput[]> {
-    const { cluster, topics, settings } = this.#around
+    const { cluster, topics, settings } = this.#context
     const inputs: CapturedInput[] = []
     for (const start of all) {
       const { topic, offset, metadata = '' } = start
@@ -44,7 +44,7 @@ export class TableInputs {
         settings.warnUntilAccepted(
           `The application may not read the settings of topic ${topic}, so it cannot tell whether its table has missed deletes. Allow that: kafka-acls --bootstrap-server ${settings.cluster.bootstrap[0]} --add --allow-principal User:NAME --operation DescribeConfigs --topic ${topic}`,
         )
-      const input = new CapturedInput(this.#around, start, first, cleanup?.deleteRetentionMs ?? Infinity)
+      const input = new CapturedInput(this.#context, start, first, cleanup?.deleteRetentionMs ?? Infinity)
       await this.#follow(input, first)
       if (offset < first) throw await this.lossIn(topic)
       inputs.push(input)
@@ -59,7 +59,7 @@ export class TableInputs {
         const isJoined = inputs.some(
           ({ topic, order, isRepartition }) => topic === start.topic && order?.isFirst && !isRepartition,
         )
-        return [start.topic, new TableBacklog(this.#around, start, isJoined, (text) => this.#warn(text))]
+        return [start.topic, new TableBacklog(this.#context, start, isJoined, (text) => this.#warn(text))]
       }),
     )
   }
@@ -72,7 +72,7 @@ export class TableInputs {
 
   /** The failure for a captured topic that no longer has the application's offset. */
   async lossIn(topic: string): Promise<StreamsError> {
-    const { cluster, topics } = this.#around
+    const { cluster, topics } = this.#context
     if ((await cleanupOf(cluster, topic))?.hasRetention === false) return this.#emptied(topic)
     return new StreamsError(
       `Topic ${topic} has lost changes that the application had not read, so its table may be outdated. ${this.#fix(topic)}\n${topics.confirmAdvice('none of the lost changes was a delete', topic)}${topics.resetAdvice}`,
@@ -82,7 +82,7 @@ export class TableInputs {
   /** Retention takes only records that the store has. But the rows of an emptied topic get no deletes. */
   async #follow(input: CapturedInput, first: number): Promise<void> {
     if (first <= input.firstOffset) return
-    const { cluster, topics } = this.#around
+    const { cluster, topics } = this.#context
     const cleanup = await cleanupOf(cluster, input.topic)
     if (cleanup?.hasRetention === false) throw this.#emptied(input.topic)
     if (cleanup === undefined)
@@ -93,7 +93,7 @@ export class TableInputs {
   }
 
   #emptied(topic: string): StreamsError {
-    const { topics } = this.#around
+    const { topics } = this.#context
     return new StreamsError(
       `Topic ${topic} was emptied, or has lost its first records. Its table still has the former rows. ${topics.confirmAdvice('the application had read those records, and no row is gone without a delete', topic)}Otherwise let the connector take a snapshot, unless it has just done so, and reset. ${topics.resetAdvice}`,
     )
@@ -101,7 +101,7 @@ export class TableInputs {
 
   /** Only warns for a plain table, which may expire rows by retention, and for offsets that an operator has set with a tool. */
   #lacksBeginning({ topic, metadata }: PartitionOffset, cleanup: Cleanup | undefined): void {
-    const { topics } = this.#around
+    const { topics } = this.#context
     const problem = `Topic ${topic} has lost its beginning, so its table lacks the rows that have not been written since.`
     if (topics.tables.get(topic) === 'plain' || metadata !== undefined || cleanup === undefined)
       return this.#warn(
@@ -113,19 +113,19 @@ export class TableInputs {
   }
 
   #fix(topic: string): string {
-    return snapshotAdvice(this.#around.settings.cluster.bootstrap[0]!, topic)
+    return snapshotAdvice(this.#context.settings.cluster.bootstrap[0]!, topic)
   }
 
   async #firstOffsets(partitions: readonly TopicPartition[]): Promise<number[]> {
     const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp: EARLIEST }))
-    return (await listOffsets(this.#around.cluster, queries)).map((found) => {
+    return (await listOffsets(this.#context.cluster, queries)).map((found) => {
       if (found.error !== undefined) throw found.error
       return found.offset
     })
   }
 
   #warn(message: string): void {
-    if (!this.#warned.has(message)) this.#around.settings.warn(message)
+    if (!this.#warned.has(message)) this.#context.settings.warn(message)
     this.#warned.add(message)
   }
 }

@@ -64,7 +64,7 @@ const DAY_MS = 86_400_000
 export class TaskSet {
   running: RunningTask[] = []
   readonly tableInputs: TableInputs
-  readonly #around: StreamsContext
+  readonly #context: StreamsContext
   readonly #consumer: Consumer
   readonly #alarm: Alarm
   readonly #host: TaskHost
@@ -75,11 +75,11 @@ export class TaskSet {
   readonly #globalFeeds = new Map<string, Feed>()
   #isChecking = false
 
-  constructor(around: StreamsContext, consumer: Consumer, writer: Writer, alarm: Alarm) {
-    const { settings, topology, topics, folder, memory, badRecords } = around
+  constructor(context: StreamsContext, consumer: Consumer, writer: Writer, alarm: Alarm) {
+    const { settings, topology, topics, folder, memory, badRecords } = context
     const { applicationId, holdsUpdates } = settings
-    this.tableInputs = new TableInputs(around)
-    this.#around = around
+    this.tableInputs = new TableInputs(context)
+    this.#context = context
     this.#consumer = consumer
     this.#alarm = alarm
     this.#plans = new Map(
@@ -106,11 +106,11 @@ export class TaskSet {
       ),
       nowMs: () => Date.now(),
       partitionCount: (topic) => topics.countOf(topic),
-      leaderEpoch: (topic, partition) => around.cluster.topic(topic)?.partitions[partition]?.leaderEpoch,
+      leaderEpoch: (topic, partition) => context.cluster.topic(topic)?.partitions[partition]?.leaderEpoch,
       write: writer.write,
       wake: alarm.wake,
     }
-    this.#restorer = new Restorer(around, alarm)
+    this.#restorer = new Restorer(context, alarm)
   }
 
   /** The global tables, once they have reached the end that their topics had at the start. No task runs without them. */
@@ -144,7 +144,7 @@ export class TaskSet {
 
   /** For each changelog of windows, the timestamp before which its records belong to expired rows. */
   expired(): (TopicPartition & { readonly timestamp: number })[] {
-    const { extraRetentionMs } = this.#around.settings
+    const { extraRetentionMs } = this.#context.settings
     return [...this.#replicas.values()]
       .flatMap(({ duty, feeds }) =>
         (duty?.running ? feeds : []).map(({ topic, partition, store }) => ({
@@ -178,14 +178,14 @@ export class TaskSet {
       offset: sum(feeds.map(({ offset }) => offset)),
       isWarm:
         duty?.running !== undefined ||
-        sum(feeds.map(({ lag }) => lag)) <= this.#around.settings.acceptableLag,
+        sum(feeds.map(({ lag }) => lag)) <= this.#context.settings.acceptableLag,
     })
     return Object.fromEntries(Array.from(this.#replicas, ([id, replica]) => [id, copyOf(replica)]))
   }
 
   /** Follows the partitions of global tables that it does not follow yet. */
   followGlobals(): void {
-    const { topology, topics } = this.#around
+    const { topology, topics } = this.#context
     const feeds = topology.globalTables
       .flatMap(({ source, store }) => {
         const [topic, rows] = [source.topics[0]!.name, this.#host.globals.store(store.name)!]
@@ -221,7 +221,7 @@ export class TaskSet {
       if (running === undefined) continue
       this.#consumer.pause(running.task.inputs)
       this.running = this.running.filter((other) => other !== running)
-      running.close(this.#around.settings.warn)
+      running.close(this.#context.settings.warn)
       for (const { table } of replica.state.stores) table.position.currentAtMs = Date.now()
       this.#restorer.follow(replica.feeds)
     }
@@ -257,7 +257,7 @@ export class TaskSet {
       )
         continue
       this.#restorer.unfollow(feeds)
-      for (const feed of feeds) this.#around.topics.checkWhole(feed, duty.starts)
+      for (const feed of feeds) this.#context.topics.checkWhole(feed, duty.starts)
       state.checkpoint()
       for (const start of duty.starts) this.#consumer.seek(start, start.offset)
       const committed = new Map(duty.starts.map(({ topic, metadata = '' }) => [topic, metadata]))
@@ -267,10 +267,10 @@ export class TaskSet {
         (duty.running = new RunningTask(
           task,
           this.#consumer,
-          this.#around.settings.maxIdleMs,
+          this.#context.settings.maxIdleMs,
           this.#room,
           duty.starts,
-          this.#around.topics.history,
+          this.#context.topics.history,
           duty.captured,
         )),
       )
@@ -291,13 +291,13 @@ export class TaskSet {
   #expireOld(store: RowStore): void {
     const { retentionMs } = store.table.plan
     if (retentionMs !== undefined)
-      store.expire(store.latestMs() - retentionMs - Math.max(DAY_MS, this.#around.settings.extraRetentionMs))
+      store.expire(store.latestMs() - retentionMs - Math.max(DAY_MS, this.#context.settings.extraRetentionMs))
   }
 
   /** The files go back to their last checkpoints. */
   close(): void {
     this.#restorer.close()
-    for (const { task } of this.running.splice(0)) task.close(this.#around.settings.warn)
+    for (const { task } of this.running.splice(0)) task.close(this.#context.settings.warn)
     for (const { state } of this.#replicas.values()) state.close()
     this.#replicas.clear()
     this.#host.globals.close()
@@ -309,7 +309,7 @@ export class TaskSet {
   }
 
   #open(id: string): Replica {
-    const { topology, folder, memory, settings } = this.#around
+    const { topology, folder, memory, settings } = this.#context
     const [planId, partition] = id.split('_').map(Number) as [number, number]
     const plan = topology.subtopologies.find((one) => one.id === planId)!
     const state = new TaskState(folder.fileOf(id), `task ${id}`, plan.stores, memory)
@@ -344,7 +344,7 @@ export class TaskSet {
     reset = this.#consumer.settings.autoOffsetReset,
   ): Promise<PartitionOffset[]> {
     if (partitions.length === 0) return []
-    const { cluster, topics } = this.#around
+    const { cluster, topics } = this.#context
     const chosen =
       typeof reset === 'object'
         ? Math.max(0, Date.now() - reset.agoMs)

@@ -139,7 +139,7 @@ function lowest(floors: readonly Floor[]): Floor {
 export class Watermarks {
   /** Undefined before the first survey. */
   current: Snapshot | undefined
-  readonly #around: StreamsContext
+  readonly #context: StreamsContext
   readonly #rules: Rules
   readonly #wake: () => void
   /** The oldest first. */
@@ -147,9 +147,9 @@ export class Watermarks {
   readonly #ends = new Map<string, { readonly end: number; readonly sinceMs: number }>()
   #askedMs = -Infinity
 
-  constructor(around: StreamsContext, wake: () => void) {
-    const { applicationId, maxIdleMs: idleMs, quietMs } = around.settings
-    const feeders = around.topology.subtopologies.flatMap(({ nodes, order }) =>
+  constructor(context: StreamsContext, wake: () => void) {
+    const { applicationId, maxIdleMs: idleMs, quietMs } = context.settings
+    const feeders = context.topology.subtopologies.flatMap(({ nodes, order }) =>
       nodes.flatMap((node) => {
         const names = order.sources.get(node.name)?.feeders.map((topic) => topicName(applicationId, topic))
         return node.kind === 'source' && names
@@ -157,7 +157,7 @@ export class Watermarks {
           : []
       }),
     )
-    this.#around = around
+    this.#context = context
     this.#rules = { feeders: new Map(feeders), idleMs, quietMs }
     this.#wake = wake
   }
@@ -177,7 +177,7 @@ export class Watermarks {
 
   /** The offsets come first. So the ends cover all records that were committed with them. */
   async #survey(beganMs: number): Promise<Survey> {
-    const { cluster, settings, topics } = this.#around
+    const { cluster, settings, topics } = this.#context
     const offsets = new Map(
       (await listGroupOffsets(cluster, settings.applicationId, ASKING)).map((one) => [nameOf(one), one]),
     )

@@ -34,7 +34,7 @@ export class Worker {
   /** All processes, by the latest rebalance. */
   peers: readonly Peer[] = []
   processed = 0
-  readonly #around: StreamsContext
+  readonly #context: StreamsContext
   readonly #consumer: Consumer
   readonly #idleFiles: IdleFiles
   #shift: Shift | undefined
@@ -47,10 +47,10 @@ export class Worker {
   #refusedSinceMs: number | undefined
 
   /** `address` is where the process answers queries. */
-  constructor(around: StreamsContext, address: string | undefined) {
-    const { cluster, settings, topology, processId } = around
-    this.#around = around
-    this.#idleFiles = new IdleFiles(around)
+  constructor(context: StreamsContext, address: string | undefined) {
+    const { cluster, settings, topology, processId } = context
+    this.#context = context
+    this.#idleFiles = new IdleFiles(context)
     const assignor = assignorOf(
       topology,
       settings,
@@ -75,23 +75,23 @@ export class Worker {
 
   get state(): 'joining' | 'restoring' | 'running' | 'disconnected' {
     if (
-      performance.now() - this.#around.topics.heardAtMs >
+      performance.now() - this.#context.topics.heardAtMs >
       this.#consumer.settings.sessionTimeoutMs + CHORES_MS
     )
       return 'disconnected'
     const { tasks } = this
     if (tasks === undefined || tasks.isRestoring) return 'restoring'
-    if (this.#around.topics.sources.length === 0) return 'running'
+    if (this.#context.topics.sources.length === 0) return 'running'
     return this.#own?.active.every((id) => tasks.stateOf(id)) ? 'running' : 'joining'
   }
 
   get #own(): Peer | undefined {
-    return this.peers.find(({ processId }) => processId === this.#around.processId)
+    return this.peers.find(({ processId }) => processId === this.#context.processId)
   }
 
   /** Works until `stop`, and then commits and leaves the group. */
   async run(stop: AbortSignal, afterStep: () => void): Promise<void> {
-    const { folder, settings, topics, schemas } = this.#around
+    const { folder, settings, topics, schemas } = this.#context
     stop.addEventListener('abort', () => this.#shift?.wake())
     const checks = setInterval(() => this.#checkTopics(), CHORES_MS)
     try {
@@ -130,7 +130,7 @@ export class Worker {
   }
 
   async #work(stop: AbortSignal, afterStep: () => void): Promise<void> {
-    const shift = (this.#shift = new Shift(this.#around, this.#consumer))
+    const shift = (this.#shift = new Shift(this.#context, this.#consumer))
     shift.tasks.followGlobals()
     await shift.writer.begin()
     this.#arrange(shift)
@@ -140,7 +140,7 @@ export class Worker {
       try {
         this.processed += await shift.step()
       } catch (error) {
-        if (error instanceof NoPositionError && this.#around.topics.tables.get(error.topic) === 'captured')
+        if (error instanceof NoPositionError && this.#context.topics.tables.get(error.topic) === 'captured')
           throw await shift.tasks.tableInputs.lossIn(error.topic)
         if (!this.#waitsForTakeOver(error)) throw error
       }
@@ -150,7 +150,7 @@ export class Worker {
     await shift.commit({ withFiles: true })
     this.#reportStraggler(shift)
     if (this.peers.length === 1 && shift.tasks.running.some(({ isAheadOfOffsets }) => isAheadOfOffsets))
-      this.#around.settings.warn(
+      this.#context.settings.warn(
         'Stopping. Some records still wait for their turn, and the next start takes them. Java would repeat the records after them. Before you change to Java, stop the producers of its input, and run it until its lag is 0.',
       )
   }
@@ -164,7 +164,7 @@ export class Worker {
   }
 
   #subscribe(): void {
-    const { topics, settings } = this.#around
+    const { topics, settings } = this.#context
     this.#isSubscribed = true
     if (topics.sources.length === 0) return
     this.#consumer.subscribe(topics.sources, {
@@ -203,7 +203,7 @@ export class Worker {
 
   #onOutcome(outcome: Outcome): void {
     if ('refusal' in outcome) return this.interrupt(new StreamsError(outcome.refusal))
-    const { folder, processId, topics } = this.#around
+    const { folder, processId, topics } = this.#context
     const stays = (peer: Peer): boolean => outcome.peers.some((other) => other.processId === peer.processId)
     // One of the processes that stay aborts the transactions of the processes that are gone.
     if (this.peers.find(stays)?.processId === processId)
@@ -239,7 +239,7 @@ export class Worker {
     if (place === undefined || performance.now() < this.#stragglerWarnedMs + STRAGGLER_WARNING_MS) return
     this.#stragglerWarnedMs = performance.now()
     for (const running of tasks.running) running.straggler = undefined
-    this.#around.settings.warn(
+    this.#context.settings.warn(
       `The record at ${placeText(place)} has come after its turn, because its input had been idle or far behind. It is processed, but a replay may give other results. To wait longer for idle inputs, raise max.task.idle.ms.`,
     )
   }
@@ -248,7 +248,7 @@ export class Worker {
     const wait = tasks.running.find(({ awaitsLoad }) => awaitsLoad)?.awaitsLoad
     if (wait === undefined || performance.now() < this.#delayWarnedMs + DELAY_WARNING_MS) return
     this.#delayWarnedMs = performance.now()
-    this.#around.settings.warn(
+    this.#context.settings.warn(
       `The record at ${placeText(wait.record)} has no row to join yet, and topic ${wait.table} keeps getting new keys with old times. This record and the ones after it wait until its row comes or that load ends. To join only the rows that have arrived, set max.task.idle.ms=0.`,
     )
   }
@@ -258,7 +258,7 @@ export class Worker {
     if (delay === undefined || performance.now() < this.#delayWarnedMs + DELAY_WARNING_MS) return
     this.#delayWarnedMs = performance.now()
     const where = delay.timeMs < 0 ? 'has not begun' : `is at ${timeText(delay.timeMs)}`
-    this.#around.settings.warn(
+    this.#context.settings.warn(
       `A record of task ${task!.id} has waited for ${Math.round(delay.forMs / 1000)} s, because topic ${delay.topic}, partition ${delay.partition}, ${where}. Check the process that has this partition, and the timestamps and open transactions of its producer.`,
     )
   }
@@ -266,7 +266,7 @@ export class Worker {
   #checkTopics(): void {
     if (this.#isChecking) return
     this.#isChecking = true
-    void this.#around.topics
+    void this.#context.topics
       .check()
       .catch((error: unknown) => passes(error) || this.interrupt(error))
       .finally(() => (this.#isChecking = false))
@@ -274,7 +274,7 @@ export class Worker {
 
   #waitsForTakeOver(error: unknown): boolean {
     if (!(error instanceof KafkaError && error.error === 'INCONSISTENT_GROUP_PROTOCOL')) return false
-    const { warn, applicationId, giveUpMs } = this.#around.settings
+    const { warn, applicationId, giveUpMs } = this.#context.settings
     const limitMs = Math.min(TAKE_OVER_MS, giveUpMs)
     if (this.#refusedSinceMs === undefined)
       warn(`${reasonOf(explained(error, applicationId))} Waiting for up to ${limitMs / 1000} s.`)
@@ -283,7 +283,7 @@ export class Worker {
 
   /** This process has the folder's lock, so the process that has left the note is dead. */
   async #buryPredecessor(): Promise<void> {
-    const { cluster, settings, folder } = this.#around
+    const { cluster, settings, folder } = this.#context
     const { processId, memberId } = folder.formerNote
     if (processId !== undefined) await this.#fence(processId)
     if (memberId && settings.consumer.groupInstanceId === undefined)
@@ -291,7 +291,7 @@ export class Worker {
   }
 
   async #fence(processId: string): Promise<void> {
-    const { cluster, settings } = this.#around
+    const { cluster, settings } = this.#context
     if (settings.isExactlyOnce)
       await fenceProducer(cluster, transactionalIdOf(settings.applicationId, processId), COURTESY).catch(
         () => {},

@@ -67,7 +67,7 @@ export class Writer {
   hasWritten = false
   hasRoom = true
   readonly producer: Producer
-  readonly #around: StreamsContext
+  readonly #context: StreamsContext
   /**
    * The records that wait for the commit. Without transactions, the commit writes them in a safe order. With `mapAsync`, no
    * transaction may be open while calls run, because one record can start any number of calls.
@@ -76,16 +76,16 @@ export class Writer {
   #keptBytes = 0
   #failure: KafkaError | undefined
 
-  constructor(around: StreamsContext) {
-    const { applicationId, isExactlyOnce, producer } = around.settings
-    const hasAsync = around.topology.subtopologies.some(({ nodes }) =>
+  constructor(context: StreamsContext) {
+    const { applicationId, isExactlyOnce, producer } = context.settings
+    const hasAsync = context.topology.subtopologies.some(({ nodes }) =>
       nodes.some(({ kind }) => kind === 'async'),
     )
-    this.#around = around
-    this.#kept = (isExactlyOnce ? hasAsync : around.topics.changelogs.size > 0) ? [] : undefined
-    this.producer = new Producer(around.cluster, {
+    this.#context = context
+    this.#kept = (isExactlyOnce ? hasAsync : context.topics.changelogs.size > 0) ? [] : undefined
+    this.producer = new Producer(context.cluster, {
       ...producer,
-      ...(isExactlyOnce && { transactionalId: transactionalIdOf(applicationId, around.processId) }),
+      ...(isExactlyOnce && { transactionalId: transactionalIdOf(applicationId, context.processId) }),
       onFailure: (error, record) => this.#fail(error, record),
     })
   }
@@ -96,7 +96,7 @@ export class Writer {
 
   /** The first call also settles the transaction of the writer before this one. */
   async begin(): Promise<void> {
-    if (this.#around.settings.isExactlyOnce) await this.producer.begin()
+    if (this.#context.settings.isExactlyOnce) await this.producer.begin()
   }
 
   readonly write = (record: ProducerRecord, callback?: DeliveryCallback): void => {
@@ -124,7 +124,7 @@ export class Writer {
     consumer: Consumer,
     former: readonly PartitionOffset[] = [],
   ): Promise<void> {
-    const { settings, topics } = this.#around
+    const { settings, topics } = this.#context
     const { producer } = this
     const kept = this.#kept?.splice(0) ?? []
     this.#keptBytes = 0

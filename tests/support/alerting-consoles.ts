@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 
 import type { Clock } from '../../common/runtime/clock.ts'
 import { repeat } from '../../common/runtime/repeat.ts'
-import { Alerter, type AlerterContext, type Work } from '../../console/alerts/alerter.ts'
+import { Alerter, type AlerterParts, type Work } from '../../console/alerts/alerter.ts'
 import { DeliveryError, type ChannelKind, type Message } from '../../console/alerts/channels/channel.ts'
 import { EMPTY_LEDGER, type Ledger } from '../../console/alerts/ledger.ts'
 import type { AlertSettings } from '../../console/alerts/settings.ts'
@@ -202,7 +202,7 @@ export class AlertingConsoles {
     node: number,
     clock: Clock,
     isAlive: () => boolean,
-  ): Pick<Running, 'shared' | 'ask'> & Pick<AlerterContext, 'neighbours'> {
+  ): Pick<Running, 'shared' | 'ask'> & Pick<AlerterParts, 'neighbours'> {
     const others = this.ids.filter((id) => id !== node)
     const shared = new Map<string, () => unknown>()
     const heard = new Map<number, { values: Map<string, unknown>; heardMs: number; unanswered: number }>()

@@ -70,14 +70,14 @@ export async function copyTopics(site: Site, request: CopyRequest, consent: Cons
   const waiting = isOwn
     ? await waitingRemarks(site, moment, originals, stored)
     : foreignSchemas(stored, sources)
-  const around = { ...consent, brokers: settingsIn(site, cluster), nowMs: clock.now() }
+  const context = { ...consent, brokers: settingsIn(site, cluster), nowMs: clock.now() }
   const safe = originals.map((original, index) => {
     const configs = Object.entries(withIdMargin(withoutMirror(original))).filter(
       ([key]) => isOwn || !OF_THE_ORIGINAL.test(key),
     )
     return safeTopic(
       placedIn(site, cluster, { ...original, name: names[index]!, configs: Object.fromEntries(configs) }),
-      around,
+      context,
     )
   })
   const topics = safe.map(({ topic }) => topic)

@@ -86,14 +86,14 @@ export function safeCluster(
     [...former].filter(([name]) => addable.some(({ key }) => brokerKeysOf(key).includes(name))),
   )
   const brokers = brokersWith(added)
-  const around = {
+  const context = {
     ...consent,
     brokers,
     desired: site.topics,
     overrides: overrides.get(''),
     nowMs: site.clock.now(),
   }
-  const safe = planned.map((topic) => safeTopic(topic, around))
+  const safe = planned.map((topic) => safeTopic(topic, context))
   const ofBrokers = weakened(brokers)
   const opened: Weakening[] =
     strictest([modeBefore, mode]) === mode
@@ -138,7 +138,7 @@ export function safeCluster(
             `the old brokers had ${defaults.map((pair) => pair.join('=')).join(' ')}. The new brokers do not, so new topics do not get that`,
           ]),
       ...(planned.some(({ name }) => name === '__consumer_offsets')
-        ? expiryRemarks(backup, brokers, around.nowMs)
+        ? expiryRemarks(backup, brokers, context.nowMs)
         : []),
       ...safe.flatMap(({ remarks }) => remarks),
     ],

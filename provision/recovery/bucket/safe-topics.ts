@@ -41,10 +41,10 @@ const SOON_MS = 3_600_000
 /** Retention begins with the first broker, long before `apply` reaches the topics. So these keys of cluster.yaml cannot wait. */
 const REMOVING = /^(retention\.|cleanup\.policy|min\.compaction\.|delete\.retention\.)/
 
-export function safeTopic(planned: PlacedTopic, around: RestoreContext): SafeTopic {
-  const { brokers, acceptSettings, keepRecords, nowMs } = around
+export function safeTopic(planned: PlacedTopic, context: RestoreContext): SafeTopic {
+  const { brokers, acceptSettings, keepRecords, nowMs } = context
   const { name, assignment } = planned
-  const request = mapOf(around.desired?.[name]?.settings ?? {})
+  const request = mapOf(context.desired?.[name]?.settings ?? {})
   const side = (broker: Settings, ...own: Settings[]): InEffect => ({
     broker,
     topics: new Map([[name, merged(own)]]),
@@ -52,9 +52,9 @@ export function safeTopic(planned: PlacedTopic, around: RestoreContext): SafeTop
   const configsWith = (own: Settings): TopicConfig[] =>
     brokers.map((broker) => configOf(broker).topic(merged([own, request])))
   let own = mapOf((keepRecords ? withoutRetention(planned) : planned).configs)
-  const doubted = doubtedLimits(planned, configsWith(own), around)
+  const doubted = doubtedLimits(planned, configsWith(own), context)
   const before = side(
-    planned.inherited ? mapOf(planned.inherited) : merged([brokers[0], around.overrides]),
+    planned.inherited ? mapOf(planned.inherited) : merged([brokers[0], context.overrides]),
     mapOf(planned.configs),
     new Map(doubted.map((key) => [key, '-1'])),
   )

@@ -145,8 +145,8 @@ test.each([
 
 test('a console that has not read the cluster yet still hides names', async () => {
   const unread = { ...web.running.snapshot.current, isComplete: false, topics: new Map(), groups: new Map() }
-  const around = { settings: web.settings, clock, snapshot: new Changeable(unread) }
-  const ops = await KafkaLogin.open(around, 'ops', PASSWORD)
+  const context = { settings: web.settings, clock, snapshot: new Changeable(unread) }
+  const ops = await KafkaLogin.open(context, 'ops', PASSWORD)
   expect(await ops!.sight()).toMatchObject({ cluster: true, isWhole: false })
 })
 

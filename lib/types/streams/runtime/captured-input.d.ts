@@ -9,7 +9,7 @@ export declare class CapturedInput implements TopicPartition {
     readonly partition: number;
     /** The partition's first offset when the table began, or since then by retention. */
     firstOffset: number;
-    constructor(around: StreamsContext, start: PartitionOffset, firstOffset: number, tombstonesMs: number);
+    constructor(context: StreamsContext, start: PartitionOffset, firstOffset: number, tombstonesMs: number);
     receive({ offset, timestamp }: InputRecord): void;
     /** `waiting` is the first record that is not processed. Throws if this offset must not be committed. */
     marksAt(offset: number, waiting: InputRecord | undefined, lag: number | undefined): OffsetMetadata['marks'];

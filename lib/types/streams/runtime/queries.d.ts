@@ -14,7 +14,7 @@ export interface Question {
 }
 export declare class Queries {
     #private;
-    constructor(around: StreamsContext, worker: Worker);
+    constructor(context: StreamsContext, worker: Worker);
     /** The parts of the store in this process that may have the key. Throws at the end if another part may have it. */
     localParts(store: string, key?: Packed): Generator<ReadableRows>;
     localRows({ store, key, fromMs, toMs }: Question, task: string): Row[];

@@ -30,7 +30,7 @@ export declare class Feed implements TopicPartition {
 }
 export declare class Restorer {
     #private;
-    constructor(around: StreamsContext, alarm: Alarm);
+    constructor(context: StreamsContext, alarm: Alarm);
     follow(feeds: readonly Feed[]): void;
     unfollow(feeds: readonly Feed[]): void;
     /**

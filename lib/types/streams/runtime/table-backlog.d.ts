@@ -5,6 +5,6 @@ export declare class TableBacklog {
     #private;
     /** Only the first gap counts, because it is the oldest. */
     isChecked: boolean;
-    constructor(around: StreamsContext, start: PartitionOffset, isJoined: boolean, warn: (message: string) => void);
+    constructor(context: StreamsContext, start: PartitionOffset, isJoined: boolean, warn: (message: string) => void);
     receive({ offset, timestamp }: InputRecord): void;
 }

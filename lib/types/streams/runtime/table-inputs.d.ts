@@ -6,7 +6,7 @@ import type { StreamsContext } from './context.js';
 import { TableBacklog } from './table-backlog.js';
 export declare class TableInputs {
     #private;
-    constructor(around: StreamsContext);
+    constructor(context: StreamsContext);
     /** Checks the offsets at which a task starts, and returns its captured inputs. */
     open(all: readonly PartitionOffset[]): Promise<CapturedInput[]>;
     /** By topic. */

@@ -25,7 +25,7 @@ export declare class TaskSet {
     #private;
     running: RunningTask[];
     readonly tableInputs: TableInputs;
-    constructor(around: StreamsContext, consumer: Consumer, writer: Writer, alarm: Alarm);
+    constructor(context: StreamsContext, consumer: Consumer, writer: Writer, alarm: Alarm);
     /** The global tables, once they have reached the end that their topics had at the start. No task runs without them. */
     get globals(): TaskState | undefined;
     get isRestoring(): boolean;

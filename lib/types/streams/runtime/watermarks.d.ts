@@ -56,7 +56,7 @@ export declare class Watermarks {
     #private;
     /** Undefined before the first survey. */
     current: Snapshot | undefined;
-    constructor(around: StreamsContext, wake: () => void);
+    constructor(context: StreamsContext, wake: () => void);
     /** Begins a survey if one is due. After a failure the former snapshot stays, which only makes records wait. */
     refresh(isAwaited: () => boolean): void;
 }

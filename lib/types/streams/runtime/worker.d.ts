@@ -7,7 +7,7 @@ export declare class Worker {
     peers: readonly Peer[];
     processed: number;
     /** `address` is where the process answers queries. */
-    constructor(around: StreamsContext, address: string | undefined);
+    constructor(context: StreamsContext, address: string | undefined);
     get tasks(): TaskSet | undefined;
     get state(): 'joining' | 'restoring' | 'running' | 'disconnected';
     /** Works until `stop`, and then commits and leaves the group. */

@@ -10,7 +10,7 @@ export declare class Writer {
     hasWritten: boolean;
     hasRoom: boolean;
     readonly producer: Producer;
-    constructor(around: StreamsContext);
+    constructor(context: StreamsContext);
     get isFull(): boolean;
     /** The first call also settles the transaction of the writer before this one. */
     begin(): Promise<void>;
