@@ -69,6 +69,8 @@ export interface MovesState {
     readonly bytesPerSecond: number
     /** This console removes it once no replica moves. */
     readonly isWatched: boolean
+    /** A console has set it, so its removal puts the former values back. Otherwise a removal deletes the operator's values. */
+    readonly hasUndo: boolean
   } | null
   /** The partitions whose first replica is in sync, but does not lead. */
   readonly notPreferred: number

@@ -116,6 +116,8 @@ export function moveHandlers({ clock }: Context, snapshot: SnapshotSource, throt
         partitions.flatMap((one, index) => progressOf(name, index, one)),
       )
       const rate = await rateOf(visit, nodesOf(snapshot.current), moves.length > 0)
+      const hasUndo =
+        rate !== null && (throttle.isWatched || (await readNotes(visit.cluster())).notes.size > 0)
       const isOwn = sight.isWhole && moves.every((move) => sizes.has(partitionName(move)))
       return {
         moves,
@@ -123,7 +125,7 @@ export function moveHandlers({ clock }: Context, snapshot: SnapshotSource, throt
           isOwn && started
             ? { ...started, bytes: sum([...sizes.values()]), cancelled: started.partitions - sizes.size }
             : null,
-        throttle: rate === null ? null : { bytesPerSecond: rate, isWatched: throttle.isWatched },
+        throttle: rate === null ? null : { bytesPerSecond: rate, isWatched: throttle.isWatched, hasUndo },
         notPreferred: topics
           .flatMap(({ partitions }) => partitions)
           .filter(

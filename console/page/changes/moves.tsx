@@ -177,10 +177,28 @@ function Idle({ state: { started, throttle }, reload }: Shown) {
             <span class="grow">
               Replication is still throttled to {bytesRate(throttle.bytesPerSecond)}, although nothing moves.
               A replica that falls behind may then catch up slowly.
+              {!throttle.hasUndo && ' An operator or another tool has set this throttle.'}
             </span>
-            <Button right="moves" acl="Cluster alterConfigs" small busy={remove.isBusy} onClick={remove.run}>
-              Remove the throttle
-            </Button>
+            {throttle.hasUndo ? (
+              <Button
+                right="moves"
+                acl="Cluster alterConfigs"
+                small
+                busy={remove.isBusy}
+                onClick={remove.run}
+              >
+                Remove the throttle
+              </Button>
+            ) : (
+              <Opener
+                right="moves"
+                acl="Cluster alterConfigs"
+                small
+                dialog={(onClose) => <DeleteThrottleDialog onClose={onClose} reload={reload} />}
+              >
+                Delete its settings
+              </Opener>
+            )}
           </div>
         </Notice>
       )}
@@ -247,6 +265,26 @@ function CancelDialog({
         partition that has arrived stays there.
       </p>
       <p class="muted">If provisioning has started the move, stop its command first.</p>
+    </Dialog>
+  )
+}
+
+function DeleteThrottleDialog({ reload, onClose }: Closing & Pick<Shown, 'reload'>) {
+  const run = async (): Promise<void> => {
+    await ask(setThrottle, { bytesPerSecond: null })
+    onClose()
+    reload()
+  }
+  return (
+    <Dialog
+      title="Delete the settings of the throttle"
+      onClose={onClose}
+      submit={{ label: 'Delete', run, danger: true }}
+    >
+      <p>
+        This deletes the throttled rates of each broker, and the lists of throttled replicas of each topic.
+        The web UI cannot put them back. A rate for all brokers and the list * stay.
+      </p>
     </Dialog>
   )
 }

@@ -224,7 +224,15 @@ test("after a restart the console has no login, so a visitor who may do so puts 
   await expect(ops.call(moves.setThrottle, { bytesPerSecond: null })).rejects.toMatchObject({
     code: 'forbidden',
   })
-  expect((await mover.call(moves.getMoves, {})).throttle).toEqual({ bytesPerSecond: 1024, isWatched: false })
+  expect((await mover.call(moves.getMoves, {})).throttle).toEqual({
+    bytesPerSecond: 1024,
+    isWatched: false,
+    hasUndo: true,
+  })
   await mover.call(moves.setThrottle, { bytesPerSecond: null })
   expect([await readRate(admin, [1]), await readRate(admin, [2])]).toEqual([5000, null])
+  expect((await mover.call(moves.getMoves, {})).throttle).toMatchObject({
+    bytesPerSecond: 5000,
+    hasUndo: false,
+  })
 })

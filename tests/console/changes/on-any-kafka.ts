@@ -428,7 +428,7 @@ export function changesOn(start: () => Promise<string[]>): void {
       ])
       await begin(1024)
       expect(await state()).toMatchObject({
-        throttle: { bytesPerSecond: 1024, isWatched: true },
+        throttle: { bytesPerSecond: 1024, isWatched: true, hasUndo: true },
         started: { partitions: 1 },
       })
       await expect(web.call(moves.planMoves, { request })).rejects.toMatchObject({ code: 'busy' })
@@ -555,7 +555,7 @@ export function changesOn(start: () => Promise<string[]>): void {
         await set({}, {}, {}, { [LISTS[1]]: '7:1,5:2,0:2' })
         allChecked(await alterReassignments(client, [{ topic: 'heavy', partition: 0, replicas: [2] }]))
         await web.call(moves.setThrottle, { bytesPerSecond: 1024 })
-        expect((await state()).throttle).toEqual({ bytesPerSecond: 1024, isWatched: true })
+        expect((await state()).throttle).toEqual({ bytesPerSecond: 1024, isWatched: true, hasUndo: true })
         await end()
         await becomes([...held.slice(0, 3), { ...held[3], [LISTS[1]]: '7:1,5:2,0:2' }])
         await finish()
