@@ -12,7 +12,7 @@ import { maskValue } from '../operator/secrets.ts'
 import type { Pending } from '../plan/difference.ts'
 import { differingKeys } from '../plan/settings-in-effect.ts'
 import { risksFrom, withOverrides, type Risk, type Settings } from '../plan/weakening.ts'
-import { KIT_BEFORE, TOO_OLD_PAGE } from '../release/versions.ts'
+import { KIT_BEFORE, RELEASE_BEFORE, TOO_OLD_PAGE } from '../release/versions.ts'
 import type { Release } from '../release/release.ts'
 import { isHalfWay, rollbackTarget, type HostReleases } from '../release/rollback-target.ts'
 import { addressesOf } from '../steps/addresses.ts'
@@ -75,10 +75,16 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
   }
   const release = rollbackTarget(used)
   const { holder, sending } = await findRelease(nodes, used, release, circumstances)
+  const [version, inUse] = await Promise.all([
+    releaseVersion(holder.host, release),
+    releaseVersion(holder.host),
+  ])
   refuseOldRelease(
     release,
-    await releaseVersion(holder.host, release),
-    `If no later release has ever run on the nodes, ${KIT_BEFORE} can go back: ${TOO_OLD_PAGE}`,
+    version,
+    inUse === RELEASE_BEFORE.version
+      ? `If no later release has ever run on the nodes, ${KIT_BEFORE} can go back: ${TOO_OLD_PAGE}`
+      : 'The nodes can only go forward. To use the release of this checkout: npm run provision -- upgrade',
   )
   const known = await keysKnownTo(holder.host, release)
   const unreached =

@@ -156,7 +156,9 @@ export async function upgradeTo(
   ]
   const done: Done = { changes: [], deeds: [] }
   const releases = [...new Set(hosts.map(({ release }) => release.id))]
-  const roll = (): Promise<unknown> => carryOut(hosts, { ...look, changes: due }, options, 'upgrade', done)
+  // Under this name, an interruption advises no rollback.
+  const verb = look.stopsAll ? 'upgrade with a stop' : 'upgrade'
+  const roll = (): Promise<unknown> => carryOut(hosts, { ...look, changes: due }, options, verb, done)
   await whileNamed(keeping?.file, releases, done, 'upgrade', roll).catch((error: unknown) => {
     throw look.stopsAll ? withTheWayOn(error) : withTheWayBack(hosts, done, error)
   })

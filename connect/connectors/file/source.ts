@@ -12,7 +12,7 @@ import { encodingNamed, encodingOf, type Line, LineSplitter } from './line-split
 const valueSchema: Schema = { type: 'string' }
 /** The stored position counts bytes, so a fix must leave the lines before it as they are. */
 const ENCODING_FIX =
-  'If the file is in Latin-1, set encoding=latin1, or else name its encoding there. If only this line is wrong, correct it. ' +
+  'If all lines of the file are in Latin-1, set encoding=latin1, or else name their encoding there. If only this line is wrong, correct it. ' +
   'Do not convert the lines before it, because the task goes on at their last byte.'
 
 export const fileSource = defineSource({

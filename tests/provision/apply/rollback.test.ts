@@ -79,6 +79,8 @@ test('the preview says what the earlier kit would refuse in cluster.yaml', async
 test('a rollback to a release before the last one is refused, and changes nothing', async () => {
   const trial = await upgraded()
   for (const machine of trial.machines) machine.putVersion('r1', '0.5.0')
+  await expect(trial.rollBack()).rejects.toThrow('can only go forward')
+  for (const machine of trial.machines) machine.putVersion('r2', '0.6.0')
   const before = trial.state()
   await expect(trial.rollBack()).rejects.toThrow(
     /^release r1 \(version 0.5.0\) is too old.*\n.*commit 73a5058a/,

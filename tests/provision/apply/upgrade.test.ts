@@ -5,6 +5,7 @@ import { readClusterFile } from '../../../provision/cluster-file/cluster-file.ts
 import { AUDIT_LOG } from '../../../provision/commands/audit.ts'
 import { UNIT_FOLDER } from '../../../provision/commands/units.ts'
 import { BROKER_UNIT, CONFIG_FILES, QUORUM_UNIT } from '../../../provision/commands/host-layout.ts'
+import { InterruptedError } from '../../../provision/operator/outcome.ts'
 import { NODES, provisioned, type ProvisioningTrial } from '../../support/provisioning-trial.ts'
 import { deathsAmong } from '../../support/deaths.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
@@ -218,4 +219,16 @@ describe.each([
       expect({ command, state: trial.state() }).toEqual({ command, state: whole.state() })
     }
   }, 120_000)
+})
+
+test('an interrupted upgrade with a stop advises no rollback, and the next run completes it', async () => {
+  const trial = await provisioned()
+  for (const machine of trial.machines) machine.putVersion('r1', '0.5.0')
+  trial.machine(2).onBrokerStart = () => {
+    throw new InterruptedError('interrupted by SIGINT')
+  }
+  await expect(trial.upgrade({ releaseId: 'r2' })).rejects.toThrow(/To finish: run this command again\.$/)
+  trial.machine(2).onBrokerStart = () => {}
+  await trial.upgrade({ releaseId: 'r2' })
+  expect(await trial.apply({ releaseId: 'r2' })).toMatchObject({ changes: [], deeds: [] })
 })

@@ -5,7 +5,6 @@ import process from 'node:process'
 import { execa } from 'execa'
 
 import { logFolders, moveToFolders } from '../../../provision/cluster/broker-admin.ts'
-import { LOG_FOLDER } from '../../../provision/commands/host-layout.ts'
 import type { Node } from '../../../provision/hosts/node.ts'
 import type { Host } from '../../../provision/ssh/host.ts'
 import { NodesWithDisks } from '../../support/nodes-with-disks.ts'
@@ -17,14 +16,14 @@ const TIMEOUT_MS = 120_000
 const TOOL = path.resolve(import.meta.dirname, '../../../provision/on-host/broker-admin.ts')
 const cluster = new NodesWithDisks(tempFolder()('cluster'), [{ disks: [100, 200], processes: 2 }])
 
-/** Node 1, whose host runs the tool on this machine. The tool does not know the commands in `unknown`. */
-function nodeWithout(...unknown: string[]): Node[] {
+/** Node 1, whose host runs the tool on this machine. */
+function nodes(): Node[] {
   const attempt: Host['attempt'] = async (command, options) => {
     const [, ports, word] = /--bootstrap\W+([\d.:,]+)\W+([a-z-]+)/.exec(JSON.stringify(command))!
     const bootstrap = ports!
       .split(',')
       .map((address) => cluster.address(Number(address.split(':')[1]) - 9091))
-    const words = [TOOL, '--bootstrap', bootstrap.join(), unknown.includes(word!) ? 'unknown' : word!]
+    const words = [TOOL, '--bootstrap', bootstrap.join(), word!]
     const { exitCode, stdout, stderr } = await execa(process.execPath, words, {
       input: options!.stdin as string,
       reject: false,
@@ -49,13 +48,13 @@ test(
   async () => {
     const folder = `${cluster.disk(1, 1)}/broker.1001`
     const moveTo = (to: string) =>
-      moveToFolders(nodeWithout(), new Map([[1001, [{ topic: 'orders', partition: 0, path: to }]]]))
+      moveToFolders(nodes(), new Map([[1001, [{ topic: 'orders', partition: 0, path: to }]]]))
     await moveTo(folder)
     await waitUntil(
       async () => (await cluster.brokers.logFolders([1001])).get(1001)![1]!.logs.length === 1,
       'it has moved',
     )
-    expect(Object.fromEntries(await logFolders(nodeWithout(), [1, 1001]))).toMatchObject({
+    expect(Object.fromEntries(await logFolders(nodes(), [1, 1001]))).toMatchObject({
       1: [{ path: cluster.disk(1, 0), logs: [] }, { logs: [] }],
       1001: [
         { logs: [] },
@@ -63,17 +62,6 @@ test(
       ],
     })
     await expect(moveTo('/nowhere')).rejects.toThrow(/orders-0 on .*: LOG_DIR_NOT_FOUND/)
-  },
-  TIMEOUT_MS,
-)
-
-test(
-  'with the tool of an earlier release, each broker has one folder',
-  async () => {
-    expect(Object.fromEntries(await logFolders(nodeWithout('log-folders'), [1, 1001]))).toMatchObject({
-      1: [{ path: LOG_FOLDER, logs: [] }],
-      1001: [{ path: `${LOG_FOLDER}/broker.1001`, logs: [['orders-0', expect.any(Number)]] }],
-    })
   },
   TIMEOUT_MS,
 )
