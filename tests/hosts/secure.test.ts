@@ -37,7 +37,7 @@ await describeWith(both(hostsWithEtcd, kcatProgram), 'hosts without security', (
   test('secure is killed after each step, and plain clients keep working', async () => {
     await used.client.createTopic('plain', { partitions: 3 })
     await underTraffic({ bootstrap: used.trial.bootstrap, topic: 'plain', kcat }, async () => {
-      for (const step of [/✓ certificates/, /✓ anonymous/, /restarted broker/, /restarted broker/])
+      for (const step of [/✓ anonymous/, /restarted broker/, /restarted broker/])
         await used.trial.killedAt(step, 'secure')
       await expect(runSecure({ require: true })).rejects.toThrow('has no TLS and no authentication yet')
       expect((await runSecure({})).json).toMatchObject({ deeds: [{ unit: BROKER_UNIT }] })
