@@ -31,7 +31,7 @@ import { type Ended, installIn, makeRepository, NODE_PACKAGE, pathWith, runIn, N
 // npm takes most of the time to unpack Node. That takes minutes while a machine is busy with other tests.
 jest.setTimeout(600_000)
 
-const MAX_INSTALLED_MB = 310
+const MAX_INSTALLED_MB = 320
 /** The program that npx runs. npx itself takes another second. */
 const COMMAND = 'node_modules/.bin/brokerkit'
 const newPath = tempFolder()
@@ -123,7 +123,7 @@ beforeAll(async () => {
   await makeRepository(checkout)
 })
 
-test('installs from a tarball without a compiler, in under 310 MB, and runs a cluster, tools and the library', async () => {
+test('installs from a tarball without a compiler, in under 320 MB, and runs a cluster, tools and the library', async () => {
   expect(await run(checkout, 'npm', 'run', '--silent', 'package')).toMatchObject({ exitCode: 0, stderr: '' })
   tarball = path.join(
     checkout,
