@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import path from 'node:path'
 
+import { alterConfigs } from '../../../client/admin/configs.ts'
 import { alterGroupOffsets, listGroups } from '../../../client/admin/groups.ts'
 import { listReassignments } from '../../../client/admin/reassignments.ts'
 import { createTopics } from '../../../client/admin/topic-changes.ts'
@@ -175,5 +176,17 @@ await describeInBrowser('changes', (open) => {
     await dialog.getByLabel('Node 3', { exact: true }).uncheck()
     await dialog.getByLabel('Replicas', { exact: true }).fill('2')
     await dialog.getByRole('row', { name: /^videos-1 3 (1 2|2 1)/ }).waitFor()
+  })
+
+  test('deletes the throttle of another tool, and asks first', async () => {
+    const changes = [{ name: 'leader.replication.throttled.rate', operation: 'set', value: '5000' }] as const
+    allChecked(await alterConfigs(demo.client, [{ type: 'broker', name: '1', changes }]))
+    await waitUntil(async () => (await readRate(demo.client, [1])) === 5000, 'the throttle is set')
+    const { page, dialog } = await begin('moves', 'Delete its settings')
+    await dialog.getByText('The web UI cannot put them back.').waitFor()
+    await check(page)
+    expect(await readRate(demo.client, [1])).toBe(5000)
+    await click(dialog, 'Delete')
+    await waitUntil(async () => (await readRate(demo.client, [1])) === null, 'the throttle is gone')
   })
 })
