@@ -12,7 +12,7 @@ export const KIT_BEFORE = `brokerkit ${RELEASE_BEFORE.version} (commit ${RELEASE
 export const TOO_OLD_PAGE = 'docs/runbooks/upgrading.md#upgrade-from-an-older-release'
 
 /** `manifest` is the text of the release's package.json. Undefined if that is missing or damaged. */
-export function versionIn(manifest: string): string | undefined {
+export function versionOfManifest(manifest: string): string | undefined {
   try {
     return (JSON.parse(manifest) as { version?: string }).version ?? UNSTATED_VERSION
   } catch {

@@ -20,7 +20,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { digestOf, exists } from '../release/sources.ts'
 import { archiveOf, idOfSums, parseSums, type Release, type ReleaseOptions } from '../release/release.ts'
 import type { Node } from '../hosts/node.ts'
-import { versionIn } from '../release/versions.ts'
+import { versionOfManifest } from '../release/versions.ts'
 import { readFile as readOnHost } from '../commands/files.ts'
 import { ignoredKeys, keysIn, keysKnownTo, refusedKeys, type KnownKeys } from './kept-settings.ts'
 import { refuseOldRelease, releaseVersion } from './old-release.ts'
@@ -57,7 +57,7 @@ export async function namedRelease(
       : plannedBy(first, id, settings)
   const version = await (first === undefined
     ? whileUnpacked(archive.file, id, async (folder) =>
-        versionIn(await readFile(path.join(folder, 'package.json'), 'utf8')),
+        versionOfManifest(await readFile(path.join(folder, 'package.json'), 'utf8')),
       )
     : releaseVersion(first.host, id))
   refuseOldRelease(

@@ -11,7 +11,7 @@ import {
   releaseText,
   TOO_OLD_PAGE,
   UPGRADE_WITH_STOP,
-  versionIn,
+  versionOfManifest,
 } from '../release/versions.ts'
 import type { Host } from '../ssh/host.ts'
 import { memberLoss } from './member-data.ts'
@@ -24,7 +24,7 @@ export interface OldNode {
 /** The version of brokerkit that made a release on the host. Without `id`, the release in use. */
 export async function releaseVersion(host: Host, id?: string): Promise<string | undefined> {
   const folder = id === undefined ? `${HOME}/current` : `${HOME}/releases/${id}`
-  return versionIn((await host.attempt(readFile(`${folder}/package.json`))).stdout)
+  return versionOfManifest((await host.attempt(readFile(`${folder}/package.json`))).stdout)
 }
 
 /** A machine without quorum data is new or lost, so its release does not count. */

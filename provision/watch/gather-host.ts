@@ -7,7 +7,7 @@ import { askBackups, parseBackups } from '../commands/backups.ts'
 import { isRunning } from '../commands/units.ts'
 import { readFile as readText } from '../commands/files.ts'
 import { certificatesOf, readHostCertificates } from '../certificates/host-certificates.ts'
-import { versionIn } from '../release/versions.ts'
+import { versionOfManifest } from '../release/versions.ts'
 import { lookAtRelease, parseRelease } from '../commands/release.ts'
 import { sudoersFile } from '../commands/users.ts'
 import {
@@ -95,7 +95,7 @@ export async function gatherHost(
     vitals,
     security,
     processes: processesOf(settings),
-    version: versionIn(manifest.stdout),
+    version: versionOfManifest(manifest.stdout),
     releasedOn: /"releasedOn": "([\d-]+)"/.exec(manifest.stdout)?.[1],
     disks: await lookAtDisks(node, settings),
     memberLoss: loss,
