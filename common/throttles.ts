@@ -33,7 +33,7 @@ export interface Settings<Value = string> {
   readonly values: ReadonlyMap<string, Value>
 }
 export type Change = Settings<string | null>
-/** By broker, in the order of ALL_RATES. */
+/** The throttled rates in bytes per second, by broker ID. Each list has the order of ALL_RATES. */
 export type Rates = ReadonlyMap<string, readonly number[]>
 
 /**

@@ -25,7 +25,7 @@ export interface BucketSegment {
   readonly maxTimestamp: number
   /** The lowest first offset in `.txnindex`. Both are absent if the segment has no marker that aborts records. */
   readonly firstAborted?: number
-  /** Marks the last batch that compaction has not changed. Shortened segments and those that release 0.3 has stored have no mark. */
+  /** The last batch that compaction has not changed. It is missing if the segment was shortened, or if release 0.3 stored it. */
   readonly lastBatch?: BatchMark
   /** Compaction has removed records because of later ones before this offset. A log that ends earlier may lack their keys. */
   readonly compactedBy?: number

@@ -17,7 +17,7 @@ export function streamJoin(builder: present.StreamsBuilder): void {
     .count('sums')
 }
 
-/** The same for a table of orders, whose values are the keys of their customers. */
+/** Joins the table of orders to the customers by foreign key. The value of an order is its customer's key. */
 export function foreignKeyJoin(builder: present.StreamsBuilder): void {
   const customers = builder.table('customers', { store: 'customers' })
   builder

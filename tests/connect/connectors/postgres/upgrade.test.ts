@@ -28,7 +28,7 @@ interface Sample {
 }
 
 const PATIENCE_MS = 120_000
-/** By connector. The migration runs between the two workers. */
+/** The cases, by connector name. `migration` runs after the first worker has stopped, and before the second starts. */
 const CASES: Record<string, { readonly migration?: string; readonly stop?: string }> = {
   unchanged: {},
   uuid: {},
