@@ -9,6 +9,7 @@ import {
   entriesOf,
   fieldOf,
   fits,
+  inPlaceOfNull,
   integerOf,
   isFields,
   isList,
@@ -72,7 +73,7 @@ export function headerText(value: Value, schema?: Schema): string {
     schema?.type === 'struct' && !isMap(value)
       ? schema.fields.map(
           ({ name, schema }) =>
-            `${innerText(name)}:${innerText(fieldOf(value, name) ?? schema.default ?? null, schema)}`,
+            `${innerText(name)}:${innerText(fieldOf(value, name) ?? inPlaceOfNull(schema), schema)}`,
         )
       : entriesOf(value).map(([key, item]) => `${innerText(key, keys)}:${innerText(item, values)}`)
   return `{${pairs.join(',')}}`

@@ -25,7 +25,7 @@ const SETTINGS = {
   }),
   'schema.content': setting.custom(
     (text) => {
-      readingOf(text, true)
+      readingOf(text, false)
       return text
     },
     { optional: true, doc: 'The schema of all records that a sink reads, which then have no envelope.' },
@@ -35,8 +35,8 @@ const SETTINGS = {
     doc: 'How a Decimal is written; both forms are read.',
   }),
   'replace.null.with.default': setting.boolean({
-    default: true,
-    doc: "Whether a field's default takes the place of null.",
+    default: false,
+    doc: "Whether an optional field's default takes the place of null.",
   }),
 }
 type Options = ValuesOf<typeof SETTINGS>

@@ -6,6 +6,7 @@ import { parseNumbersBy } from './json-text.ts'
 import {
   fieldOf,
   fits,
+  inPlaceOfNull,
   isFields,
   isList,
   isNumeric,
@@ -34,7 +35,7 @@ export function payloadReader(schema: Schema, usesDefaults: boolean, path = ''):
   const refuse: Refuse = (json) => mismatch(json, schema, path)
   const below = (inner: Schema, step: string): Read => payloadReader(inner, usesDefaults, path + step)
   const read = logicalReader(schema, refuse) ?? typeReader(schema, below, refuse)
-  const usual = usesDefaults ? schema.default : undefined
+  const usual = inPlaceOfNull(schema, usesDefaults)
   return (json, digits) =>
     json === null ? (usual ?? (schema.optional ? null : refuse(null))) : read(json, digits)
 }

@@ -9,6 +9,7 @@ import {
   entriesOf,
   fieldOf,
   fits,
+  inPlaceOfNull,
   isFields,
   isList,
   isMap,
@@ -113,12 +114,12 @@ export function jsonWriter(style: JsonStyle): JsonWriter {
 }
 
 /** The payload, as the JsonConverter writes it by default. */
-export const jsonText = jsonWriter({ decimals: 'BASE64', usesDefaults: true })
+export const jsonText = jsonWriter({ decimals: 'BASE64', usesDefaults: false })
 
 function writerOf(schema: Schema, style: JsonStyle, path: string): Write {
   const refuse = (value: Value): never => mismatch(value, schema, path)
   const write = logicalWriter(schema, style, refuse) ?? typeWriter(schema, style, path, refuse)
-  const usual = style.usesDefaults ? (schema.default ?? null) : null
+  const usual = inPlaceOfNull(schema, style.usesDefaults)
   return (given) => {
     const value = given ?? usual
     if (value !== null) return write(value)

@@ -37,6 +37,11 @@ export function fieldOf(fields: Fields, name: string): Value {
   return Object.hasOwn(fields, name) ? (fields[name] ?? null) : null
 }
 
+/** What takes the place of null. In an optional field, null is a value of its own, and stays unless `usesDefaults`. */
+export function inPlaceOfNull(schema: Schema, usesDefaults = false): Value {
+  return usesDefaults || !schema.optional ? (schema.default ?? null) : null
+}
+
 export function setField(fields: Record<string, Value>, name: string, value: Value): void {
   if (name !== '__proto__') fields[name] = value
   else Object.defineProperty(fields, name, { value, enumerable: true, writable: true, configurable: true })

@@ -3,8 +3,8 @@ import { type Problem, setting } from '../plugin/settings.ts'
 
 export const USES_DEFAULTS = {
   'replace.null.with.default': setting.boolean({
-    default: true,
-    doc: "Whether a field's default takes the place of null.",
+    default: false,
+    doc: "Whether an optional field's default takes the place of null.",
   }),
 }
 

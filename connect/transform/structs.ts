@@ -1,5 +1,5 @@
 /** How transforms read and rebuild objects. With a schema, the new schema and the way to each field are planned once. */
-import { fieldOf, isFields, kindOf, perSchema, setField } from '../convert/values.ts'
+import { fieldOf, inPlaceOfNull, isFields, kindOf, perSchema, setField } from '../convert/values.ts'
 import type { ConnectRecord, Data, Field, Fields, Schema, Value } from '../plugin/data.ts'
 import type { Change } from './parts.ts'
 
@@ -33,10 +33,13 @@ export function fieldNamed(schema: Schema, name: string): Field {
 }
 
 /** A field with its schema. The field of a null object is null. */
-export function dataAt({ value, schema }: Data, name: string, usesDefaults = true): Data {
+export function dataAt({ value, schema }: Data, name: string, usesDefaults = false): Data {
   const found = value === null ? null : fieldOf(objectOf(value), name)
   const inner = schema && fieldNamed(schema, name).schema
-  return { value: usesDefaults && value !== null ? (found ?? inner?.default ?? null) : found, schema: inner }
+  return {
+    value: inner && value !== null ? (found ?? inPlaceOfNull(inner, usesDefaults)) : found,
+    schema: inner,
+  }
 }
 
 /** A field of the new struct, and how to get its value. */
@@ -45,7 +48,7 @@ export interface Column extends Field {
 }
 
 export function columnOf({ name, schema }: Field, usesDefaults: boolean): Column {
-  const usual = usesDefaults ? (schema.default ?? null) : null
+  const usual = inPlaceOfNull(schema, usesDefaults)
   return { name, schema, read: (fields) => fieldOf(fields, name) ?? usual }
 }
 

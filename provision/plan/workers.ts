@@ -82,6 +82,7 @@ export function groupSettingsOf(own: Properties): Properties {
     'file.folders': CONNECT_STATE_FOLDER,
     'key.converter': JSON_CONVERTER,
     'value.converter': JSON_CONVERTER,
+    // `rollback` gives these settings to workers of 0.6, which would replace null without them.
     'key.converter.replace.null.with.default': 'false',
     'value.converter.replace.null.with.default': 'false',
     ...own,

@@ -100,15 +100,13 @@ const DELETED: Fact = {
 
 function unwrapper(envelope: Schema, options: Options): (record: ChangeEvent) => ConnectRecord | null {
   const { deletes } = modeOf(options)
-  const route = options['route.by.field']
+  const { 'route.by.field': route, 'replace.null.with.default': usesDefaults } = options
   const headers = factsOf(envelope, options['add.headers'], options['add.headers.prefix'])
   const added = factsOf(envelope, options['add.fields'], options['add.fields.prefix'])
   if (deletes === 'rewrite') added.unshift(DELETED)
   const rowSchema = fieldNamed(envelope, 'after').schema
   // Debezium fills in defaults only when it rewrites. Otherwise the converter decides.
-  const columns = fieldsOf(rowSchema).map((field) =>
-    columnOf(field, deletes === 'rewrite' && options['replace.null.with.default']),
-  )
+  const columns = fieldsOf(rowSchema).map((field) => columnOf(field, deletes === 'rewrite' && usesDefaults))
   const valueSchema = structLike(rowSchema, [...columns, ...added])
   return (record) => {
     const { before = null, after = null } = record.value
@@ -116,7 +114,9 @@ function unwrapper(envelope: Schema, options: Options): (record: ChangeEvent) =>
     if (after === null && (before === null || deletes === 'drop')) return null
     const row = objectOf(after ?? before)
     const named =
-      route === undefined ? '' : valueText(dataAt({ value: row, schema: rowSchema }, route).value ?? '')
+      route === undefined
+        ? ''
+        : valueText(dataAt({ value: row, schema: rowSchema }, route, usesDefaults).value ?? '')
     const topic = named.trim() || record.topic
     const marked = withHeaders(
       record,

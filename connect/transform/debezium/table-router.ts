@@ -61,7 +61,7 @@ function router(old: string, options: ValuesOf<typeof SETTINGS>): (record: Conne
   const { 'key.field.regex': regex, 'key.field.name': name, 'key.enforce.uniqueness': addsTable } = options
   const table = (regex && routed(old, regex, options['key.field.replacement'])) ?? old
   const rekey = reshaping({
-    usesDefaults: true,
+    usesDefaults: false,
     head: ({ optional }) => ({ optional, name: `${topic}.Key` }),
     columns: (kept) =>
       addsTable ? [...kept, { name, schema: { type: 'string' }, read: () => table }] : kept,

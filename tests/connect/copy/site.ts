@@ -110,8 +110,6 @@ export class Site {
     const worker = await startWorkerProcess('distributed', this.broker.folder, {
       'bootstrap.servers': this.broker.address,
       'exactly.once.source.support': this.isExact ? 'enabled' : 'disabled',
-      'key.converter.replace.null.with.default': 'false',
-      'value.converter.replace.null.with.default': 'false',
       'session.timeout.ms': '3000',
       'task.restart.backoff.ms': '200',
       'task.restart.backoff.max.ms': '2000',

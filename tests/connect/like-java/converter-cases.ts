@@ -132,7 +132,7 @@ export const CONVERTER_CASES: Case[] = [
     'SimpleHeaderConverter',
     [''],
     [
-      ...DATA,
+      ...DATA.map((one) => (one === ROW ? { value: ROW, ours: '"1":null' } : one)),
       BYTES,
       ...bytes(
         '',

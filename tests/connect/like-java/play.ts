@@ -6,6 +6,7 @@ import { jsonText, parseJson } from '../../../connect/convert/json-text.ts'
 import { isFields, isList } from '../../../connect/convert/values.ts'
 import type { Data, Schema, Value } from '../../../connect/plugin/data.ts'
 import { settingsOf } from '../../../connect/plugin/read-settings.ts'
+import type { Properties } from '../../../connect/plugin/settings.ts'
 import type { JavaOffset } from '../../../connect/store/java-offsets.ts'
 import { codecOf, pluginNamed, transformOf } from '../support/data-plugins.ts'
 import type { Case } from './case.ts'
@@ -28,7 +29,7 @@ export const OUR_OFFSETS: JavaOffset[] = [
   ['["lines",{"filename":"größe"}]', '{"position":9007199254740993}'],
 ]
 
-const json = codecOf('JsonConverter', { 'replace.null.with.default': 'false' })
+const json = codecOf('JsonConverter')
 const headers = codecOf('SimpleHeaderConverter')
 const read = (envelope?: string): Data =>
   json.decode(envelope === undefined ? null : Buffer.from(envelope), 't')
@@ -52,8 +53,17 @@ export function play(one: Case): string[] {
   }
 }
 
-function run({ plugin: name, settings, bytes }: Case, key: Data, { value, schema }: Data): string[] {
+const REPLACES_NULL = { 'replace.null.with.default': 'true' }
+
+/** Java replaces null by default. Its Flatten lacks the setting, and always does. */
+function withJavasDefaults(name: string, given: Properties): Properties {
+  if (!('replace.null.with.default' in (pluginNamed(name).settings ?? {}))) return given
+  return name.startsWith('Flatten') ? { ...given, ...REPLACES_NULL } : { ...REPLACES_NULL, ...given }
+}
+
+function run({ plugin: name, settings: given, bytes }: Case, key: Data, { value, schema }: Data): string[] {
   const plugin = pluginNamed(name)
+  const settings = withJavasDefaults(name, given)
   if (plugin.kind === 'converter') {
     const codec = codecOf(name, settings)
     if (bytes === undefined) return [`bytes ${text(codec.encode(value, schema, 't'))}`]

@@ -3,7 +3,7 @@ import type { Schema, Value } from '../../../connect/plugin/data.ts'
 import { settingsOf } from '../../../connect/plugin/read-settings.ts'
 import type { Properties } from '../../../connect/plugin/settings.ts'
 import { outboxRouter } from '../../../connect/transform/debezium/outbox-router.ts'
-import { transformOf } from '../support/data-plugins.ts'
+import { codecOf, transformOf } from '../support/data-plugins.ts'
 
 const valueSchema: Schema = { type: 'struct', fields: [{ name: 'a', schema: { type: 'int64' } }] }
 
@@ -64,4 +64,40 @@ test('EventRouter warns that it skips updates', () => {
   const update = { topic: 't', value: { op: 'u', after: { a: 1 } }, valueSchema: envelope }
   expect([route(update), route(update)]).toEqual([null, null])
   expect(warnings).toEqual([expect.stringContaining('skips an update')])
+})
+
+const discounted: Schema = {
+  type: 'struct',
+  fields: [
+    { name: 'id', schema: { type: 'int32', default: 1 } },
+    { name: 'discount', schema: { type: 'int32', optional: true, default: 10 } },
+  ],
+}
+
+test.each<[string, Properties]>([
+  ['Cast$Key', { spec: 'discount:int64' }],
+  ['Flatten$Key', {}],
+  ['HeaderFrom$Key', { fields: 'id', headers: 'id', operation: 'move' }],
+  ['InsertField$Key', { 'topic.field': 'topic' }],
+  ['MaskField$Key', { fields: 'id' }],
+  ['ReplaceField$Key', { exclude: 'id' }],
+  ['SetSchemaMetadata$Key', { 'schema.name': 'b' }],
+  ['ValueToKey', { fields: 'discount' }],
+  ['ByLogicalTableRouter', { 'topic.regex': 't', 'topic.replacement': 'all' }],
+])('%s and the converters keep a null whose field has a default', (name, settings) => {
+  const row = { id: 7, discount: null }
+  const record = { topic: 't', key: row, keySchema: discounted, value: row, valueSchema: discounted }
+  const { key, keySchema } = transformOf(name, settings)(record)!
+  const json = codecOf('JsonConverter')
+  const bytes = Buffer.from(json.encode(key!, keySchema, 't') as string)
+  expect(json.decode(bytes, 't').value).toMatchObject({ discount: null })
+  expect(codecOf('SimpleHeaderConverter').encode(key!, keySchema, 't')).toContain('"discount":null')
+})
+
+test('a default fills a field that cannot be null', () => {
+  const json = codecOf('JsonConverter')
+  const envelope = json.encode({ id: null, discount: null }, discounted, 't') as string
+  expect(envelope).toContain('"payload":{"id":1,"discount":null}')
+  const empty = Buffer.from(envelope.replace(/"payload":.*/, '"payload":{}}'))
+  expect(json.decode(empty, 't').value).toEqual({ id: 1, discount: null })
 })

@@ -1,4 +1,5 @@
 /** Picks the parts of a record that become columns. */
+import { inPlaceOfNull } from '../../../convert/values.ts'
 import type { Data, Fields, Schema, SinkRecord, Value } from '../../../plugin/data.ts'
 import { named } from '../database/names.ts'
 import type { SinkSettings } from './settings.ts'
@@ -97,7 +98,6 @@ function fieldsOf(value: Value, schema: Schema | undefined, settings: SinkSettin
   return schema.fields.map((field) => ({
     name: field.name,
     schema: field.schema,
-    value:
-      fields[field.name] ?? (usesDefaults || !field.schema.optional ? field.schema.default : null) ?? null,
+    value: fields[field.name] ?? inPlaceOfNull(field.schema, usesDefaults),
   }))
 }
