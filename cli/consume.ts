@@ -85,10 +85,12 @@ export async function topicsOf(given: Given): Promise<string | ((topic: string) 
   return option === 'topic' ? text : nameMatcher(text)
 }
 
-/** Returns a consumer that is closed when the tool ends. As in Java, it makes a missing topic if the broker allows that. */
+/** Returns a consumer that is closed when the tool ends. It has Java's defaults, except that it leaves out aborted transactions. */
 export function openConsumer(cluster: Cluster, terminal: Terminal, properties: ClientProperties): Consumer {
   const consumer = new Consumer(cluster, {
     allowAutoCreateTopics: true,
+    autoCommit: true,
+    autoOffsetReset: 'latest',
     ...consumerOptionsOf(properties),
     onWarning: (message) => terminal.log('WARN', message),
   })

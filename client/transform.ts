@@ -120,7 +120,6 @@ class Transformation {
     }
     this.#producer = new Producer(cluster, this.#producerOptions)
     this.#consumer = new Consumer(cluster, {
-      autoOffsetReset: 'earliest',
       maxPollRecords: MAX_STEP_RECORDS,
       ...given(consumer),
       groupId,

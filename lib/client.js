@@ -11508,8 +11508,8 @@ var DEFAULTS3 = {
   maxPollRecords: 500,
   autoCommit: true,
   autoCommitIntervalMs: 5e3,
-  autoOffsetReset: "latest",
-  readCommitted: false,
+  autoOffsetReset: "earliest",
+  readCommitted: true,
   fetchMinBytes: 1,
   fetchMaxWaitMs: 500,
   fetchMaxBytes: 50 * MiB,
@@ -11558,16 +11558,7 @@ var RULES3 = {
       write: "autoCommit",
       harms: (value, { groupId, autoCommit }) => String(value) === "false" && groupId !== void 0 && autoCommit === void 0
     },
-    {
-      names: /^(isolation(level)?|readcomm?itt?ed)$/,
-      write: "readCommitted: true or false",
-      harms: (value, { readCommitted }) => /^(read.?committed|1|true)$/i.test(String(value)) && readCommitted === void 0
-    },
-    {
-      names: /^readuncommitted$/,
-      write: "readCommitted: true or false",
-      harms: (value, { readCommitted }) => value === false && readCommitted === void 0
-    }
+    { names: /^(isolation(level)?|read(un)?comm?itt?ed)$/, write: "readCommitted: true or false" }
   ]
 };
 var MAY_BE_ZERO = /* @__PURE__ */ new Set(["autoCommitIntervalMs", "fetchMinBytes", "fetchMaxWaitMs", "metadataMaxAgeMs"]);
@@ -14099,7 +14090,6 @@ var Transformation = class {
     };
     this.#producer = new Producer(cluster, this.#producerOptions);
     this.#consumer = new Consumer(cluster, {
-      autoOffsetReset: "earliest",
       maxPollRecords: MAX_STEP_RECORDS,
       ...given(consumer),
       groupId,

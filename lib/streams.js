@@ -4274,7 +4274,6 @@ async function lastRecordsOf({ cluster, topics }, topic, signal) {
   const ends = (await (0, import_api3.listOffsets)(cluster, partitions, { signal })).flatMap((end) => end.error ? [] : end);
   const last = /* @__PURE__ */ new Map();
   const consumer = new import_api3.Consumer(cluster, {
-    autoOffsetReset: "earliest",
     readCommitted: false,
     fetchMaxWaitMs: 10,
     onWarning() {
@@ -4917,7 +4916,6 @@ var Restorer = class {
     this.#alarm = alarm;
     this.#consumer = new import_api6.Consumer(context.cluster, {
       ...options,
-      readCommitted: true,
       autoOffsetReset: "none",
       maxPollRecords: 1e3
     });
@@ -5830,7 +5828,7 @@ ${this.resetAdvice}`
         offset: "earliest"
       }))
     );
-    const consumer = new import_api8.Consumer(this.#cluster, { readCommitted: true, fetchMaxWaitMs: 10 });
+    const consumer = new import_api8.Consumer(this.#cluster, { fetchMaxWaitMs: 10 });
     const deadlineMs = performance.now() + this.#settings.giveUpMs;
     try {
       for (consumer.assign(partitions); partitions.some((one) => consumer.lag(one) !== 0); ) {

@@ -53,7 +53,7 @@ async function ours(): Promise<Library> {
     },
     async consume({ address, topic }, groupId, count) {
       const cluster = new Cluster({ bootstrap: [address] })
-      const consumer = new Consumer(cluster, { groupId, autoOffsetReset: 'earliest' })
+      const consumer = new Consumer(cluster, { groupId, autoCommit: true })
       consumer.subscribe(topic)
       while (!(await consumer.poll()).some(({ value }) => count(value!)));
       return () => consumer.close().then(() => cluster.close())

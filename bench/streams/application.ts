@@ -63,7 +63,7 @@ export class Application {
     this.#broker = broker
     this.#cluster = cluster
     this.#producer = new Producer(cluster, { transactionalId: this.#input })
-    this.#consumer = new Consumer(cluster, { readCommitted: true, autoOffsetReset: 'earliest' })
+    this.#consumer = new Consumer(cluster)
     this.#written = new Uint32Array(distinctWords)
     this.#counted = new Uint32Array(distinctWords)
   }

@@ -1,7 +1,7 @@
 /**
  * Reads records: as a member of a group (`subscribe`), or from partitions of its own choice (`assign`).
  *
- *   const consumer = new Consumer(cluster, { groupId: 'billing', autoOffsetReset: 'earliest' })
+ *   const consumer = new Consumer(cluster, { groupId: 'billing' })
  *   consumer.subscribe(['orders'])
  *   await consumer.run(({ key, value }) => bill(key, value))
  *

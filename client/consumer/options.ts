@@ -61,7 +61,10 @@ export type ConsumerOptions = Partial<ConsumerSettings>
 
 const MiB = 1024 * 1024
 
-/** As in Java, except that a consumer creates no topics, looks for new partitions more often, and can join a group of KafkaJS. */
+/**
+ * As in Java, except that a consumer starts at the oldest record, leaves out aborted transactions, creates no topics, looks for new
+ * partitions more often, and can join a group of KafkaJS.
+ */
 const DEFAULTS: ConsumerSettings = {
   groupProtocol: 'classic',
   assignors: [rangeAssignor, cooperativeStickyAssignor, kafkaJsAssignor],
@@ -71,8 +74,8 @@ const DEFAULTS: ConsumerSettings = {
   maxPollRecords: 500,
   autoCommit: true,
   autoCommitIntervalMs: 5000,
-  autoOffsetReset: 'latest',
-  readCommitted: false,
+  autoOffsetReset: 'earliest',
+  readCommitted: true,
   fetchMinBytes: 1,
   fetchMaxWaitMs: 500,
   fetchMaxBytes: 50 * MiB,
@@ -123,17 +126,7 @@ const RULES: OptionRules<ConsumerOptions> = {
       harms: (value, { groupId, autoCommit }) =>
         String(value) === 'false' && groupId !== undefined && autoCommit === undefined,
     },
-    {
-      names: /^(isolation(level)?|readcomm?itt?ed)$/,
-      write: 'readCommitted: true or false',
-      harms: (value, { readCommitted }) =>
-        /^(read.?committed|1|true)$/i.test(String(value)) && readCommitted === undefined,
-    },
-    {
-      names: /^readuncommitted$/,
-      write: 'readCommitted: true or false',
-      harms: (value, { readCommitted }) => value === false && readCommitted === undefined,
-    },
+    { names: /^(isolation(level)?|read(un)?comm?itt?ed)$/, write: 'readCommitted: true or false' },
   ],
 }
 

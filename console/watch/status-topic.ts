@@ -79,10 +79,7 @@ export class StatusTopic {
     const count = (await this.#cluster.metadata([topic])).topics[0]?.partitions.length
     this.#closed.signal.throwIfAborted()
     if (!count) throw new Error(`no worker has created the topic ${topic} yet`)
-    const consumer = new Consumer(this.#cluster, {
-      autoOffsetReset: 'earliest',
-      maxBufferedBytes: BUFFER_BYTES,
-    })
+    const consumer = new Consumer(this.#cluster, { maxBufferedBytes: BUFFER_BYTES })
     consumer.assign(Array.from({ length: count }, (_, partition) => ({ topic, partition })))
     return consumer
   }

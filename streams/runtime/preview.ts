@@ -39,7 +39,6 @@ async function lastRecordsOf({ cluster, topics }: StreamsContext, topic: string,
   const ends = (await listOffsets(cluster, partitions, { signal })).flatMap((end) => (end.error ? [] : end))
   const last = new Map<number, ConsumedRecord & { value: Buffer }>()
   const consumer = new Consumer(cluster, {
-    autoOffsetReset: 'earliest',
     readCommitted: false,
     fetchMaxWaitMs: 10,
     onWarning() {},

@@ -62,7 +62,6 @@ export class Restorer {
     this.#alarm = alarm
     this.#consumer = new Consumer(context.cluster, {
       ...options,
-      readCommitted: true,
       autoOffsetReset: 'none',
       maxPollRecords: 1000,
     })

@@ -314,7 +314,7 @@ export class Topics {
         offset: 'earliest' as const,
       })),
     )
-    const consumer = new Consumer(this.#cluster, { readCommitted: true, fetchMaxWaitMs: 10 })
+    const consumer = new Consumer(this.#cluster, { fetchMaxWaitMs: 10 })
     const deadlineMs = performance.now() + this.#settings.giveUpMs
     try {
       for (consumer.assign(partitions); partitions.some((one) => consumer.lag(one) !== 0);) {

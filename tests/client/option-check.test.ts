@@ -28,7 +28,6 @@ test.each<[string, () => unknown]>([
   ],
   ['The login is a string', () => cluster({ login: 'a:secret' })],
   ['no option enableAutoCommit. Write autoCommit', () => consumer({ enableAutoCommit: false })],
-  ['no option isolation.level', () => consumer({ 'isolation.level': 'read_committed' })],
   ['autoCommit of Consumer is "false"', () => consumer({ autoCommit: 'false' })],
   ['must be a Cluster', () => new Producer({} as never)],
   ['subscribe needs a topic', () => consumer().subscribe({ topic: 't' } as never)],
@@ -53,6 +52,7 @@ test.each<[string, () => unknown]>([
   ['requestTimeoutMs of Cluster is "3000"', () => cluster({ requestTimeoutMs: '3000' })],
   ['Write sessionTimeoutMs', () => consumer({ sessionTimeout: 1 })],
   ['Write autoCommit', () => consumer({ enableAutoCommit: true })],
+  ['Write readCommitted', () => consumer({ 'isolation.level': 'read_uncommitted' })],
   ['Write lingerMs', () => new Producer(cluster(), { lingrMs: 1 } as never)],
 ])('gets a warning: %s', (words, call) => {
   call()

@@ -63,7 +63,7 @@ describe.each(releasesWith('streams'))('a Streams application of release %s coun
       )
       // A transaction's last marker stays, because the file's offset lies before it.
       const ends = CHANGELOGS.map((topic) => ({ topic, partition: 0, offset: 0 }))
-      const consumer = new Consumer(cluster)
+      const consumer = new Consumer(cluster, { readCommitted: false })
       consumer.assign(ends)
       await waitUntil(async () => {
         for (const { topic, offset } of await consumer.poll({ timeoutMs: 100 }))

@@ -43,7 +43,7 @@ export const OPTIONS = {
   'isolation-level': {
     value: 'LEVEL',
     choices: ['read_uncommitted', 'read_committed'],
-    help: 'read_committed leaves out aborted and open transactions. Default: read_uncommitted.',
+    help: 'read_uncommitted also prints aborted and open transactions. Default: read_committed.',
   },
   'command-property': {
     value: 'KEY=VALUE',

@@ -1,5 +1,6 @@
 /** Reads and prints records until the command line is satisfied. It reads only as fast as stdout takes them. */
 import { KafkaError } from '../../../common/protocol/errors.ts'
+import { listed } from '../../../common/runtime/words.ts'
 import { partitionName } from '../../../client/admin/leaders.ts'
 import type { Cluster, TopicPartition } from '../../../client/cluster.ts'
 import type { ConsumedRecord } from '../../../client/consumer/partition-reader.ts'
@@ -16,6 +17,8 @@ import { Range } from './range.ts'
 
 /** A partition may be at its end from the start, and then no record ends the poll. */
 const END_CHECK_MS = 50
+/** Most transactions end sooner, so a shorter wait needs no explanation. */
+const EXPLAIN_WAIT_MS = 2000
 
 export class Printer {
   readonly consumer: Consumer
@@ -78,7 +81,7 @@ export class Printer {
     const isPlain =
       typeof topics === 'string' && partition !== undefined && end === undefined && tail === undefined
     const partitions = isPlain ? [{ topic: topics, partition }] : await this.#partitions(cluster)
-    if (end !== undefined) await range.endAt(partitions, end)
+    if (end !== undefined) await range.endAt(partitions, end, tail !== undefined)
     if (tail !== undefined) this.consumer.assign(await range.tails(partitions, tail))
     else
       this.consumer.assign(partitions.map((one) => (start === undefined ? one : { ...one, offset: start })))
@@ -109,6 +112,7 @@ export class Printer {
   async #printAll(range: Range | undefined): Promise<void> {
     const { maxRecords, timeoutMs } = this.#plan
     let deadlineMs = performance.now() + timeoutMs
+    let explainAtMs = performance.now() + EXPLAIN_WAIT_MS
     while (
       this.count < maxRecords &&
       !(this.#stop.aborted || this.isUnread || this.failure || range?.pauseAtEnds())
@@ -123,10 +127,23 @@ export class Printer {
       })
       if (records.length === 0 && performance.now() >= deadlineMs)
         throw new KafkaError('REQUEST_TIMED_OUT', `No record has arrived for ${timeoutMs} ms.`)
+      if (range !== undefined && performance.now() >= explainAtMs && this.#explainWait(range))
+        explainAtMs = Infinity
       if (records.length === 0) continue
       await this.#print(range?.within(records) ?? records)
       deadlineMs = performance.now() + timeoutMs
     }
+  }
+
+  /** Returns false if no transaction holds the consumer back. */
+  #explainWait(range: Range): boolean {
+    const names = range.heldBack().map(partitionName)
+    if (names.length === 0) return false
+    this.#terminal.log(
+      'WARN',
+      `Waiting for an open transaction in ${listed(names, 5)}. To print its records now, although it may be aborted, add --isolation-level read_uncommitted.`,
+    )
+    return true
   }
 
   async #print(records: readonly ConsumedRecord[]): Promise<void> {

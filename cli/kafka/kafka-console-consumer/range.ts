@@ -19,14 +19,20 @@ export class Range {
     this.#signal = signal
   }
 
-  /** Fixes the end of each partition that has none yet: at a time, or where it ends now. */
+  /**
+   * Fixes the end of each partition that has none yet: at a time, or where it ends now. Committed records may lie behind an open
+   * transaction, so the range includes it, unless `stopsAtOpen` is set.
+   */
   async endAt(
     partitions: readonly TopicPartition[],
     end: 'latest' | { readonly timestamp: number },
+    stopsAtOpen = false,
   ): Promise<void> {
     const open = partitions.filter((partition) => !this.#ends.has(partitionName(partition)))
-    const latest = await this.#offsets(open, LATEST)
-    const atTime = end === 'latest' ? latest : await this.#offsets(open, Math.max(0, end.timestamp))
+    const readCommitted = stopsAtOpen && this.#consumer.settings.readCommitted
+    const latest = await this.#offsets(open, LATEST, readCommitted)
+    const atTime =
+      end === 'latest' ? latest : await this.#offsets(open, Math.max(0, end.timestamp), readCommitted)
     for (const [name, offset] of latest) this.#ends.set(name, atTime.get(name) ?? offset)
   }
 
@@ -47,6 +53,14 @@ export class Range {
       .filter((one) => one.offset >= (this.#ends.get(partitionName(one)) ?? Infinity))
     if (done.length > consumer.paused().length) consumer.pause(done)
     return done.length > 0 && done.length === consumer.assignment().length
+  }
+
+  /** The partitions in which an open transaction keeps the consumer from reaching the end. */
+  heldBack(): TopicPartition[] {
+    const consumer = this.#consumer
+    return consumer
+      .positions()
+      .filter((one) => consumer.lag(one) === 0 && one.offset < (this.#ends.get(partitionName(one)) ?? 0))
   }
 
   /**
@@ -87,10 +101,7 @@ export class Range {
     stretches: readonly (TopicPartition & { name: string; offset: number; end: number })[],
     count: number,
   ): Promise<Map<string, number[]>> {
-    const probe = new Consumer(this.#cluster, {
-      readCommitted: this.#consumer.settings.readCommitted,
-      autoOffsetReset: 'earliest',
-    })
+    const probe = new Consumer(this.#cluster, { readCommitted: this.#consumer.settings.readCommitted })
     const range = new Range(this.#cluster, probe, this.#signal)
     const found = new Map(stretches.map(({ name }) => [name, [] as number[]]))
     for (const { name, end } of stretches) range.#ends.set(name, end)
@@ -110,9 +121,12 @@ export class Range {
   }
 
   /** Leaves out the partitions that have no record of this time or later. */
-  async #offsets(partitions: readonly TopicPartition[], timestamp: number): Promise<Offsets> {
+  async #offsets(
+    partitions: readonly TopicPartition[],
+    timestamp: number,
+    readCommitted = this.#consumer.settings.readCommitted,
+  ): Promise<Offsets> {
     const queries = partitions.map((partition) => ({ ...partition, timestamp }))
-    const { readCommitted } = this.#consumer.settings
     const offsets: Offsets = new Map()
     for (const result of await listOffsets(this.#cluster, queries, { readCommitted, signal: this.#signal })) {
       if (result.error !== undefined) throw result.error

@@ -33,7 +33,8 @@ export class LetterReader {
     this.#cluster = cluster
     this.#groupId = groupId
     const options = {
-      autoOffsetReset: 'earliest',
+      // A share group may have delivered records of aborted and open transactions.
+      readCommitted: false,
       fetchMaxWaitMs: 10,
       maxBufferedBytes: 4 * 1024 * 1024,
     } as const

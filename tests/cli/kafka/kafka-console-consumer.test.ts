@@ -42,6 +42,24 @@ describe('our own options', () => {
     expect(await lines(`--topic ${topic} --exit-at-end --group drain`)).toEqual([])
   })
 
+  test('an export waits for an open transaction, and has only committed records', async () => {
+    const topic = await scene.topic(['a'])
+    const producer = new TransactionalProducer(scene.wire, topic)
+    await producer.init()
+    await producer.produce(topic, 0, ['aborted'])
+    await scene.wire.write(topic, 0, ['behind'])
+    const args = `--topic ${topic} --exit-at-end`
+    expect(await lines(`${args} --tail 5`)).toEqual(['a'])
+    expect(await lines(`${args} --isolation-level read_uncommitted`)).toEqual(['a', 'aborted', 'behind'])
+    const child = spawn(process.execPath, [MAIN, ...wordsOf(`kafka-console-consumer ${at()} ${args}`)])
+    const printed = text(child.stdout)
+    expect(String(await once(child.stderr, 'data'))).toContain(
+      `Waiting for an open transaction in ${topic}-0.`,
+    )
+    await producer.end(false)
+    expect(await printed).toBe('a\nbehind\n')
+  })
+
   test('--tail counts records, not offsets, and then follows', async () => {
     const topic = await scene.topic(['a', 'b'], ['only', 'last'])
     const producer = new TransactionalProducer(scene.wire, topic)
@@ -51,8 +69,8 @@ describe('our own options', () => {
       await producer.end(value === 'c')
     }
     const tail = async (args: string) => (await lines(`--topic ${topic} --exit-at-end --tail ${args}`)).sort()
-    expect(await tail('1')).toEqual(['aborted', 'last'])
-    expect(await tail('2 --isolation-level read_committed')).toEqual(['b', 'c', 'last', 'only'])
+    expect(await tail('1 --isolation-level read_uncommitted')).toEqual(['aborted', 'last'])
+    expect(await tail('2')).toEqual(['b', 'c', 'last', 'only'])
     expect(await tail('100 --partition 1')).toEqual(['last', 'only'])
     expect(await tail('0')).toEqual([])
     const onStdout = (printed: string): void =>

@@ -56,7 +56,7 @@ describe('records', () => {
     expect(second).toMatchObject({ timestamp: first!.timestamp, timestampType: 'LogAppendTime' })
   })
 
-  test('of aborted and open transactions are left out with readCommitted, and markers always', async () => {
+  test('of aborted and open transactions are left out by default, and markers always', async () => {
     const topic = await scene.topic([])
     const [one, other] = [scene.name(), scene.name()].map((id) => new TransactionalProducer(scene.wire, id))
     await Promise.all([one!.init(), other!.init()])
@@ -67,9 +67,14 @@ describe('records', () => {
     await one!.produce(topic, 0, ['kept too'])
     await one!.end(true)
     await other!.produce(topic, 0, ['open'])
-    expect(await takeValues(reading(topic), 4)).toEqual(['aborted', 'kept', 'kept too', 'open'])
+    expect(await takeValues(reading(topic, { readCommitted: false }), 4)).toEqual([
+      'aborted',
+      'kept',
+      'kept too',
+      'open',
+    ])
 
-    const consumer = reading(topic, { readCommitted: true })
+    const consumer = reading(topic)
     expect(await takeValues(consumer, 2)).toEqual(['kept', 'kept too'])
     await other!.end(false)
     while ((await consumer.position({ topic, partition: 0 })) < 8) expect(await consumer.poll()).toEqual([])

@@ -91,7 +91,6 @@ export class Scene {
 
   consumer(options: ConsumerOptions = {}, cluster = this.cluster): Consumer {
     const consumer = new Consumer(cluster, {
-      autoOffsetReset: 'earliest',
       heartbeatIntervalMs: 100,
       fetchMaxWaitMs: 100,
       onWarning: (message) => this.warnings.push(message),

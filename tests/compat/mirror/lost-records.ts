@@ -54,7 +54,7 @@ async function write({ there }: Move, key: string): Promise<void> {
 }
 
 async function offsetFrom({ there }: Move, topic: string, offset: number): Promise<number> {
-  const consumer = new Consumer(there)
+  const consumer = new Consumer(there, { autoOffsetReset: 'latest', readCommitted: false })
   consumer.assign([{ topic, partition: 0, offset }])
   const [record] = await consumer.poll({ timeoutMs: 1000 })
   await consumer.close()
