@@ -6490,9 +6490,9 @@ var Accumulator = class {
   #events;
   #topics = /* @__PURE__ */ new Map();
   #maxContentBytes;
-  constructor(settings, events2) {
+  constructor(settings, events) {
     this.#settings = settings;
-    this.#events = events2;
+    this.#events = events;
     this.pool = new BufferPool(settings.bufferBytes);
     this.#maxContentBytes = Math.min(settings.maxRequestBytes, settings.bufferBytes) - MAX_RECORD_OVERHEAD_BYTES;
   }
@@ -6526,21 +6526,21 @@ var Accumulator = class {
     const { maxBlockMs } = this.#settings;
     let nextMs = Infinity;
     for (const topic of Array.from(this.blocked)) {
-      const { waiting: waiting2 } = topic;
+      const { waiting } = topic;
       const usedBytes = this.pool.usedBytes;
-      for (let first = waiting2.first; first !== void 0; first = waiting2.first) {
+      for (let first = waiting.first; first !== void 0; first = waiting.first) {
         const canPlace = this.#canPlace(topic, first.entry);
         const wasAsked = topic.refreshedMs > 0 || topic.problem !== void 0 || maxBlockMs > 0;
         if (!canPlace && (nowMs2 < first.sinceMs + maxBlockMs || !wasAsked)) {
           if (wasAsked) nextMs = Math.min(nextMs, first.sinceMs + maxBlockMs);
           break;
         }
-        waiting2.shift();
+        waiting.shift();
         if (canPlace) this.#place(topic, first.entry);
         else this.#refuse(first.entry, this.#waitedTooLong(topic, first.entry));
       }
-      if (waiting2.length === 0 || this.pool.usedBytes > usedBytes) this.blocked.delete(topic);
-      if (waiting2.length > 0) this.blocked.add(topic);
+      if (waiting.length === 0 || this.pool.usedBytes > usedBytes) this.blocked.delete(topic);
+      if (waiting.length > 0) this.blocked.add(topic);
       else if (topic.queues.length === 0) this.#topics.delete(topic.name);
     }
     return nextMs;
@@ -6548,7 +6548,7 @@ var Accumulator = class {
   /** The round of the oldest record that is not settled. */
   oldestRound() {
     let oldest = Infinity;
-    for (const { waiting: waiting2 } of this.blocked) oldest = Math.min(oldest, waiting2.first?.entry.round ?? Infinity);
+    for (const { waiting } of this.blocked) oldest = Math.min(oldest, waiting.first?.entry.round ?? Infinity);
     for (const { batches } of this.active)
       oldest = Math.min(oldest, batches.find(({ isSettled }) => !isSettled)?.round ?? Infinity);
     return oldest;
@@ -6580,9 +6580,9 @@ var Accumulator = class {
     for (const batch of queue.batches.slice()) this.failBatch(queue, batch, error);
   }
   failTopic(topic, error) {
-    const waiting2 = Array.from({ length: topic.waiting.length }, () => topic.waiting.shift());
+    const waiting = Array.from({ length: topic.waiting.length }, () => topic.waiting.shift());
     for (const queue of topic.queues) this.failQueue(queue, error);
-    for (const entry of waiting2) this.#refuse(entry, error);
+    for (const entry of waiting) this.#refuse(entry, error);
   }
   failAll(error) {
     for (const topic of Array.from(this.#topics.values())) this.failTopic(topic, error);
@@ -7685,7 +7685,7 @@ var Transactions = class {
     }));
     const signature = this.#signature();
     const versions = this.#version === 2 ? { minVersion: 5 } : { maxVersion: 4 };
-    const commit2 = async (coordinator) => {
+    const commit = async (coordinator) => {
       const sentAs = member.groupMetadata();
       const { generationId = -1, memberId = "", groupInstanceId = null } = sentAs;
       const request = { ...signature, groupId, generationId, memberId, groupInstanceId, topics };
@@ -7697,7 +7697,7 @@ var Transactions = class {
         throw new KafkaError("COORDINATOR_LOAD_IN_PROGRESS", `Group ${groupId} is rebalancing.`);
       }
     };
-    return this.#ask("TxnOffsetCommit", commit2, "group", groupId);
+    return this.#ask("TxnOffsetCommit", commit, "group", groupId);
   }
   #signature() {
     const { producerId, producerEpoch } = this.#identity;
@@ -7990,7 +7990,7 @@ var Producer = class {
 // client/consumer/consumer.ts
 init_node_20();
 var import_promises10 = __toESM(require_promises(), 1);
-var import_node_util8 = __toESM(require_node_util(), 1);
+var import_node_util7 = __toESM(require_node_util(), 1);
 init_errors();
 
 // common/runtime/aborted.ts
@@ -8818,13 +8818,13 @@ var GroupOffsets = class {
   }
   commit(commits) {
     if (this.#waiting === void 0) {
-      const waiting2 = this.#waiting = /* @__PURE__ */ new Map();
+      const waiting = this.#waiting = /* @__PURE__ */ new Map();
       this.#last = this.settled().then(() => {
         this.#waiting = void 0;
-        return this.#retry("OffsetCommit", (connection) => this.#send(connection, waiting2));
+        return this.#retry("OffsetCommit", (connection) => this.#send(connection, waiting));
       });
     }
-    for (const commit2 of commits) this.#waiting.set(partitionName(commit2), commit2);
+    for (const commit of commits) this.#waiting.set(partitionName(commit), commit);
     return this.#last;
   }
   /** Resolves when the commits until now have succeeded or failed. */
@@ -8900,25 +8900,25 @@ var GroupOffsets = class {
       }
   }
   /** Throws, unless the topic was deleted while the consumer read it. Its offsets are of no use then. */
-  async #onError(error, commit2, sentAs) {
+  async #onError(error, commit, sentAs) {
     const { cluster } = this.#background;
     if (isOneOf(error, "UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_ID")) {
-      await cluster.refresh([commit2.topic]);
-      const known = cluster.topic(commit2.topic);
-      if (commit2.topicId !== ZERO_UUID && known?.topicId !== commit2.topicId) return;
-      if (known?.partitions[commit2.partition] !== void 0) throw error;
+      await cluster.refresh([commit.topic]);
+      const known = cluster.topic(commit.topic);
+      if (commit.topicId !== ZERO_UUID && known?.topicId !== commit.topicId) return;
+      if (known?.partitions[commit.partition] !== void 0) throw error;
       throw new RangeError(
-        `No offset can be committed for ${partitionName(commit2)}, because it does not exist.`
+        `No offset can be committed for ${partitionName(commit)}, because it does not exist.`
       );
     }
     if (!isOneOf(error, ...ABOUT_THE_MEMBER))
-      throw error.error === "TOPIC_AUTHORIZATION_FAILED" ? topicError(error, commit2.topic) : error;
+      throw error.error === "TOPIC_AUTHORIZATION_FAILED" ? topicError(error, commit.topic) : error;
     if (this.member === void 0)
       throw new KafkaError(
         error.error,
         `Group ${sentAs.groupId} has members, so only they may commit its offsets.`
       );
-    if (!this.member.mayCommitAgain(error, sentAs)) throw new CommitFailedError(sentAs.groupId, commit2);
+    if (!this.member.mayCommitAgain(error, sentAs)) throw new CommitFailedError(sentAs.groupId, commit);
     throw new KafkaError("COORDINATOR_LOAD_IN_PROGRESS", `Group ${sentAs.groupId} is rebalancing.`);
   }
 };
@@ -8931,672 +8931,19 @@ var ABOUT_THE_MEMBER = [
   "FENCED_INSTANCE_ID"
 ];
 
-// client/consumer/progress.ts
-init_node_20();
-var import_node_util5 = __toESM(require_node_util(), 1);
-
-// client/consumer/signal-watch.ts
-init_node_20();
-var SIGNALS2 = ["SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT", "SIGUSR2"];
-var WATCH = /* @__PURE__ */ Symbol.for("brokerkit.signalWatch");
-var events = process;
-function receivedSignal() {
-  return events[WATCH]?.received;
-}
-function watchSignals() {
-  if (events[WATCH] !== void 0) return;
-  events[WATCH] = {};
-  for (const name of SIGNALS2) listenFirst(name);
-  events.on("newListener", (name, listener) => {
-    if (SIGNALS2.includes(name) && listener !== note) queueMicrotask(() => listenFirst(name));
-  });
-  events.on("removeListener", (name) => {
-    if (SIGNALS2.includes(name) && !isHandled2(name)) events.off(name, note);
-  });
-}
-function note(name = "a signal") {
-  events[WATCH].received ??= name;
-}
-function listenFirst(name) {
-  if (isHandled2(name)) events.off(name, note).prependOnceListener(name, note);
-}
-function isHandled2(name) {
-  return events.listeners(name).some((listener) => listener !== note);
-}
-
-// client/consumer/progress.ts
-var CONTENT = ["offset", "timestamp", "key", "value", "headers"];
-var Progress = class {
-  /** Counts unread records, and loops and callbacks that have not ended well. */
-  unfinished = 0;
-  hasRead = false;
-  /** Whether the records come from the consumer's iterator. */
-  isOneByOne = false;
-  #signal;
-  constructor(signal) {
-    this.#signal = signal;
-  }
-  /** Set if the program was told to stop. */
-  get interruption() {
-    const name = receivedSignal();
-    if (name !== void 0) return `the process has received ${name}`;
-    return this.#signal?.aborted ? "the signal of their poll is aborted" : void 0;
-  }
-  /** Whether a stop explains why the records are not committed. An abort does not if all are read: it may be the poll's timeout. */
-  get isExcused() {
-    return receivedSignal() !== void 0 || this.#signal?.aborted === true && this.unfinished > 0;
-  }
-};
-var PROGRESS = /* @__PURE__ */ Symbol("progress");
-var OBSERVED = Object.create(Array.prototype);
-function observe(records, progress) {
-  for (let index = 0; index < records.length; index++) {
-    const isInside = index > 0 && index + 2 < records.length;
-    if (!isInside || !isSamePartition(records[index], records[index - 1]) || !isSamePartition(records[index], records[index + 2]))
-      observeRecord(records[index], progress);
-  }
-  observeArray(records, progress);
-}
-function isSamePartition(one, other) {
-  return one.partition === other.partition && one.topic === other.topic;
-}
-function observeRecord(record, progress) {
-  let isRead = false;
-  progress.unfinished += 1;
-  for (const name of CONTENT) {
-    let content = record[name];
-    Object.defineProperty(record, name, {
-      get() {
-        if (!isRead) progress.unfinished -= 1;
-        isRead = progress.hasRead = true;
-        return content;
-      },
-      set(value) {
-        content = value;
-      }
-    });
-  }
-  Object.defineProperty(record, import_node_util5.inspect.custom, { value: () => ({ ...record }) });
-}
-function observeArray(records, progress) {
-  Object.defineProperty(records, PROGRESS, { value: progress });
-  return Object.setPrototypeOf(records, OBSERVED);
-}
-function override(names, around) {
-  for (const name of names) {
-    let value2 = function(...args) {
-      const [progress, original] = [this[PROGRESS], Array.prototype[name].bind(this)];
-      return progress === void 0 ? original(...args) : around(progress, original, args);
-    };
-    var value = value2;
-    Object.defineProperty(OBSERVED, name, { value: value2, writable: true, configurable: true });
-  }
-}
-var Loop = class {
-  #inner;
-  #progress;
-  constructor(inner, progress) {
-    this.#inner = inner;
-    this.#progress = progress;
-    progress.unfinished += 1;
-  }
-  next() {
-    const result = this.#inner.next();
-    if (result.done) this.#finish();
-    return result;
-  }
-  return(value) {
-    if (!this.#progress?.hasRead) this.#finish();
-    this.#progress = void 0;
-    return { value, done: true };
-  }
-  #finish() {
-    if (this.#progress !== void 0) this.#progress.unfinished -= 1;
-    this.#progress = void 0;
-  }
-};
-Object.setPrototypeOf(Loop.prototype, Object.getPrototypeOf(Object.getPrototypeOf([].values())));
-override(
-  [Symbol.iterator, "values", "entries"],
-  (progress, original) => new Loop(original(), progress)
-);
-override(["forEach", "map"], (progress, original, [callback, self]) => {
-  const end = (result) => {
-    progress.unfinished -= 1;
-    return result;
-  };
-  return original((record, index, all) => {
-    progress.unfinished += 1;
-    const result = callback.call(self, record, index, all);
-    return isPlainPromise(result) ? result.then(end) : end(result);
-  });
-});
-override(
-  ["filter", "slice", "toSorted", "toReversed"],
-  (progress, original, args) => observeArray(original(...args), progress)
-);
-function isPlainPromise(value) {
-  return value instanceof Promise && value.constructor === Promise && Object.keys(value).length === 0;
-}
-
-// client/consumer/read-ahead.ts
-init_node_20();
-var STREAM_READS_AHEAD = "A Node.js stream reads ahead from this consumer, and the auto commit covers the records in its buffers. They are skipped after an error, an abort or a crash. Use run() or runBatch(), or set autoCommit: false and commit each offset after its work.";
-var LOOP_MAY_READ_AHEAD = "Earlier records count as handled, because the loop has asked for the next one. If they still wait in a batch, they are skipped: use runBatch() for batches.";
-function isCalledByStream(callee) {
-  const trace = {};
-  Error.captureStackTrace(trace, callee);
-  const [, caller = ""] = String(trace.stack).split("\n");
-  return /node:internal\/(web)?streams\//.test(caller);
-}
-
 // client/consumer/last-records.ts
 init_node_20();
-var import_node_crypto5 = __toESM(require_node_crypto(), 1);
-
-// client/admin/groups.ts
-init_node_20();
-
-// common/protocol/apis/consumer-group-describe.ts
-init_node_20();
-init_schema();
-var ConsumerGroupDescribe = defineApi({
-  key: 69,
-  name: "ConsumerGroupDescribe",
-  versions: "0-1",
-  flexible: "0+",
-  request: {
-    groupIds: t.array(t.string),
-    includeAuthorizedOperations: t.boolean
-  },
-  response: {
-    throttleTimeMs: t.int32,
-    groups: t.array({
-      errorCode: t.int16,
-      errorMessage: t.string.nullable().default(null),
-      groupId: t.string,
-      groupState: t.string,
-      groupEpoch: t.int32,
-      assignmentEpoch: t.int32,
-      assignorName: t.string,
-      members: t.array({
-        memberId: t.string,
-        instanceId: t.string.nullable().default(null),
-        rackId: t.string.nullable().default(null),
-        memberEpoch: t.int32,
-        clientId: t.string,
-        clientHost: t.string,
-        subscribedTopicNames: t.array(t.string),
-        subscribedTopicRegex: t.string.nullable().default(null),
-        assignment: t.struct({
-          topicPartitions: t.array({
-            topicId: t.uuid,
-            topicName: t.string,
-            partitions: t.array(t.int32)
-          })
-        }),
-        targetAssignment: t.struct({
-          topicPartitions: t.array({
-            topicId: t.uuid,
-            topicName: t.string,
-            partitions: t.array(t.int32)
-          })
-        }),
-        memberType: t.int8.versions("1+").default(-1)
-      }),
-      authorizedOperations: t.int32.default(-2147483648)
-    })
-  }
-});
-
-// common/protocol/apis/delete-groups.ts
-init_node_20();
-init_schema();
-var DeleteGroups = defineApi({
-  key: 42,
-  name: "DeleteGroups",
-  versions: "0-2",
-  flexible: "2+",
-  request: {
-    groupsNames: t.array(t.string)
-  },
-  response: {
-    throttleTimeMs: t.int32,
-    results: t.array({
-      groupId: t.string,
-      errorCode: t.int16
-    })
-  }
-});
-
-// common/protocol/apis/describe-groups.ts
-init_node_20();
-init_schema();
-var DescribeGroups = defineApi({
-  key: 15,
-  name: "DescribeGroups",
-  versions: "0-6",
-  flexible: "5+",
-  request: {
-    groups: t.array(t.string),
-    includeAuthorizedOperations: t.boolean.versions("3+")
-  },
-  response: {
-    throttleTimeMs: t.int32.versions("1+"),
-    groups: t.array({
-      errorCode: t.int16,
-      errorMessage: t.string.nullable().versions("6+").default(null),
-      groupId: t.string,
-      groupState: t.string,
-      protocolType: t.string,
-      protocolData: t.string,
-      members: t.array({
-        memberId: t.string,
-        groupInstanceId: t.string.nullable().versions("4+").default(null),
-        clientId: t.string,
-        clientHost: t.string,
-        memberMetadata: t.bytes,
-        memberAssignment: t.bytes
-      }),
-      authorizedOperations: t.int32.versions("3+").default(-2147483648)
-    })
-  }
-});
-
-// common/protocol/apis/leave-group.ts
-init_node_20();
-init_schema();
-var LeaveGroup = defineApi({
-  key: 13,
-  name: "LeaveGroup",
-  versions: "0-5",
-  flexible: "4+",
-  request: {
-    groupId: t.string,
-    memberId: t.string.versions("0-2"),
-    members: t.array({
-      memberId: t.string,
-      groupInstanceId: t.string.nullable().default(null),
-      reason: t.string.nullable().versions("5+").default(null)
-    }).versions("3+")
-  },
-  response: {
-    throttleTimeMs: t.int32.versions("1+"),
-    errorCode: t.int16,
-    members: t.array({
-      memberId: t.string,
-      groupInstanceId: t.string.nullable(),
-      errorCode: t.int16
-    }).versions("3+")
-  }
-});
-
-// common/protocol/apis/list-groups.ts
-init_node_20();
-init_schema();
-var ListGroups = defineApi({
-  key: 16,
-  name: "ListGroups",
-  versions: "0-5",
-  flexible: "3+",
-  request: {
-    statesFilter: t.array(t.string).versions("4+"),
-    typesFilter: t.array(t.string).versions("5+")
-  },
-  response: {
-    throttleTimeMs: t.int32.versions("1+"),
-    errorCode: t.int16,
-    groups: t.array({
-      groupId: t.string,
-      protocolType: t.string,
-      groupState: t.string.versions("4+"),
-      groupType: t.string.versions("5+")
-    })
-  }
-});
-
-// common/protocol/apis/offset-delete.ts
-init_node_20();
-init_schema();
-var OffsetDelete = defineApi({
-  key: 47,
-  name: "OffsetDelete",
-  versions: "0",
-  flexible: "none",
-  request: {
-    groupId: t.string,
-    topics: t.array({
-      name: t.string,
-      partitions: t.array({
-        partitionIndex: t.int32
-      })
-    })
-  },
-  response: {
-    errorCode: t.int16,
-    throttleTimeMs: t.int32,
-    topics: t.array({
-      name: t.string,
-      partitions: t.array({
-        partitionIndex: t.int32,
-        errorCode: t.int16
-      })
-    })
-  }
-});
-
-// client/admin/groups.ts
-init_errors();
-init_reader();
-
-// common/protocol/records/consumer-protocol.ts
-init_node_20();
-init_schema();
-var ConsumerProtocolSubscription = defineMessage({
-  name: "ConsumerProtocolSubscription",
-  versions: "0-3",
-  flexible: "none",
-  fields: {
-    topics: t.array(t.string),
-    userData: t.bytes.nullable().default(null),
-    ownedPartitions: t.array({
-      topic: t.string,
-      partitions: t.array(t.int32)
-    }).versions("1+"),
-    generationId: t.int32.versions("2+").default(-1),
-    rackId: t.string.nullable().versions("3+").default(null)
-  }
-});
-var ConsumerProtocolAssignment = defineMessage({
-  name: "ConsumerProtocolAssignment",
-  versions: "0-3",
-  flexible: "none",
-  fields: {
-    assignedPartitions: t.array({
-      topic: t.string,
-      partitions: t.array(t.int32)
-    }),
-    userData: t.bytes.nullable().default(null)
-  }
-});
-
-// client/admin/coordinators.ts
-init_node_20();
-init_errors();
-
-// common/runtime/at-once.ts
-init_node_20();
-async function atOnce2(limit, items, action) {
-  const iterator = items[Symbol.iterator]();
-  let failure;
-  const work = async () => {
-    for (let next = iterator.next(); !next.done && failure === void 0; next = iterator.next()) {
-      try {
-        await action(next.value);
-      } catch (error) {
-        failure ??= { error };
-      }
-    }
-  };
-  await Promise.all(Array.from({ length: limit }, work));
-  if (failure !== void 0) throw failure.error;
-}
-
-// client/admin/coordinators.ts
-var MAX_CALLS_AT_ONCE = 32;
-function askAllBrokers(cluster, what, options, ask) {
-  const attempt = async () => {
-    const brokers = (await cluster.refresh([])).brokers.toSorted((a, b) => a.nodeId - b.nodeId);
-    return (await Promise.all(brokers.map((broker) => ask(cluster.connection(broker), broker.nodeId)))).flat();
-  };
-  return cluster.retry(what, attempt, options);
-}
-function askCoordinator2(cluster, what, [kind, key], options, ask) {
-  const attempt = () => cluster.withCoordinator(kind, key, (address) => ask(cluster.connection(address)));
-  return cluster.retry(what, attempt, options);
-}
-async function nodeIdOf(cluster, { address }) {
-  const find = () => cluster.brokers.find(({ host, port }) => host === address.host && port === address.port)?.nodeId;
-  if (find() === void 0) await cluster.refresh([]);
-  const nodeId = find();
-  if (nodeId === void 0) throw new KafkaError("COORDINATOR_NOT_AVAILABLE");
-  return nodeId;
-}
-async function forEachKey(keys, call2) {
-  const results = [];
-  await atOnce2(MAX_CALLS_AT_ONCE, keys.entries(), async ([index, key]) => {
-    results[index] = await call2(key);
-  });
-  return results;
-}
-
-// client/admin/groups.ts
-var WITH_TOPIC_NAMES = { maxVersion: 9 };
-var WITH_SEVERAL_MEMBERS = { minVersion: 3 };
-async function listGroups(cluster, options = {}) {
-  const groups = await askAllBrokers(cluster, "ListGroups", options, async (broker) => {
-    return checked(await broker.request(ListGroups, { statesFilter: [], typesFilter: [] })).groups;
-  });
-  const byId = new Map(groups.map((group) => [group.groupId, group]));
-  return [...byId.values()].map(({ groupId, groupType, protocolType, groupState }) => ({
-    groupId,
-    type: groupType === "" ? null : groupType[0].toUpperCase() + groupType.slice(1),
-    protocolType,
-    state: groupState || "Unknown"
-  }));
-}
-function isConsumerGroup({ protocolType }) {
-  return protocolType === "consumer" || protocolType === "";
-}
-function describeGroup(cluster, groupId, options = {}) {
-  return askCoordinator2(cluster, "DescribeGroups", ["group", groupId], options, async (coordinator) => {
-    const group = await describeConsumerProtocol(coordinator, groupId).catch((error) => {
-      const name = error instanceof KafkaError ? error.error : void 0;
-      if (name !== "GROUP_ID_NOT_FOUND" && name !== "UNSUPPORTED_VERSION") throw error;
-      return describeClassic(coordinator, groupId).catch((second) => {
-        throw second instanceof KafkaError && second.error === name ? error : second;
-      });
-    });
-    return { ...group, coordinator: { nodeId: await nodeIdOf(cluster, coordinator), ...coordinator.address } };
-  });
-}
-async function describeConsumerProtocol(coordinator, groupId) {
-  const request = { groupIds: [groupId], includeAuthorizedOperations: false };
-  const group = checked((await coordinator.request(ConsumerGroupDescribe, request)).groups[0]);
-  const partitionsOf2 = ({
-    topicPartitions
-  }) => topicPartitions.flatMap(
-    ({ topicName: topic, partitions }) => partitions.map((partition) => ({ topic, partition }))
-  );
-  return {
-    groupId,
-    type: "Consumer",
-    protocolType: "consumer",
-    state: group.groupState,
-    assignor: group.assignorName,
-    groupEpoch: group.groupEpoch,
-    targetAssignmentEpoch: group.assignmentEpoch,
-    members: group.members.map((member) => ({
-      memberId: member.memberId,
-      instanceId: member.instanceId,
-      clientId: member.clientId,
-      host: member.clientHost,
-      assignment: partitionsOf2(member.assignment),
-      targetAssignment: partitionsOf2(member.targetAssignment),
-      epoch: member.memberEpoch,
-      upgraded: member.memberType < 0 ? null : member.memberType === 1
-    }))
-  };
-}
-async function describeClassic(coordinator, groupId) {
-  const request = { groups: [groupId], includeAuthorizedOperations: false };
-  const group = checked((await coordinator.request(DescribeGroups, request)).groups[0]);
-  return {
-    groupId,
-    type: "Classic",
-    protocolType: group.protocolType,
-    state: group.groupState,
-    assignor: group.protocolData,
-    groupEpoch: null,
-    targetAssignmentEpoch: null,
-    members: group.members.map((member) => ({
-      memberId: member.memberId,
-      instanceId: member.groupInstanceId,
-      clientId: member.clientId,
-      host: member.clientHost,
-      assignment: group.protocolType === "consumer" ? readAssignment(member.memberAssignment) : [],
-      targetAssignment: null,
-      epoch: null,
-      upgraded: null
-    }))
-  };
-}
-function readAssignment(bytes) {
-  try {
-    const reader = new ByteReader(bytes);
-    const version = Math.min(reader.int16(), ConsumerProtocolAssignment.versions.max);
-    return ConsumerProtocolAssignment.decode(version, reader).assignedPartitions.flatMap(
-      ({ topic, partitions }) => partitions.map((partition) => ({ topic, partition }))
-    );
-  } catch {
-    return [];
-  }
-}
-function deleteGroup(cluster, groupId, options = {}) {
-  return askCoordinator2(cluster, "DeleteGroups", ["group", groupId], options, async (coordinator) => {
-    checked((await coordinator.request(DeleteGroups, { groupsNames: [groupId] })).results[0]);
-  });
-}
-async function removeGroupMembers(cluster, groupId, members, options = {}) {
-  if (members.length === 0) return [];
-  const leaving = members.map(({ memberId = "", groupInstanceId = null }) => ({ memberId, groupInstanceId }));
-  return askCoordinator2(cluster, "LeaveGroup", ["group", groupId], options, async (coordinator) => {
-    const request = { groupId, memberId: "", members: leaving };
-    const response = await coordinator.request(LeaveGroup, request, WITH_SEVERAL_MEMBERS);
-    if (errorOf(response)?.error !== "UNKNOWN_MEMBER_ID") checked(response);
-    return leaving.map((member, index) => {
-      const error = errorOf(response.members[index] ?? response);
-      return { ...member, ...error && { error } };
-    });
-  });
-}
-function listGroupOffsets(cluster, groupId, options = {}) {
-  return askCoordinator2(cluster, "OffsetFetch", ["group", groupId], options, async (coordinator) => {
-    const all = { groupId, topics: null };
-    const response = await coordinator.request(OffsetFetch, { ...all, groups: [all] }, WITH_TOPIC_NAMES);
-    return checked(response.groups[0] ?? response).topics.flatMap(
-      ({ name, partitions }) => partitions.filter((partition) => checked(partition).committedOffset >= 0).map(({ partitionIndex, committedOffset, committedLeaderEpoch, metadata }) => ({
-        topic: name,
-        partition: partitionIndex,
-        offset: committedOffset,
-        leaderEpoch: committedLeaderEpoch < 0 ? null : committedLeaderEpoch,
-        metadata: metadata ?? ""
-      }))
-    );
-  });
-}
-function alterGroupOffsets(cluster, groupId, offsets, options = {}) {
-  const topics = byTopic(offsets, ({ partition, offset, leaderEpoch, metadata }) => ({
-    partitionIndex: partition,
-    committedOffset: offset,
-    committedLeaderEpoch: leaderEpoch ?? -1,
-    committedMetadata: metadata ?? ""
-  }));
-  return askCoordinator2(
-    cluster,
-    "OffsetCommit",
-    ["group", groupId],
-    options,
-    async (coordinator) => resultsOf(await coordinator.request(OffsetCommit, { groupId, memberId: "", topics }, WITH_TOPIC_NAMES))
-  );
-}
-function deleteGroupOffsets(cluster, groupId, partitions, options = {}) {
-  const topics = byTopic(partitions, ({ partition }) => ({ partitionIndex: partition }));
-  return askCoordinator2(
-    cluster,
-    "OffsetDelete",
-    ["group", groupId],
-    options,
-    async (coordinator) => resultsOf(checked(await coordinator.request(OffsetDelete, { groupId, topics })))
-  );
-}
-function resultsOf(response) {
-  return response.topics.flatMap(
-    ({ name: topic, partitions }) => partitions.map((answer) => {
-      const error = errorOf(answer);
-      if (error?.retriable && error.error !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
-      return { topic, partition: answer.partitionIndex, ...error && { error } };
-    })
-  );
-}
-
-// client/consumer/last-records.ts
-var ASKING = { timeoutMs: 3e3 };
-var MAX_WAITING = 100;
-var waiting = /* @__PURE__ */ new Set();
-var stuck = /* @__PURE__ */ new Set();
+var MAX_TRIES = 3;
 function noteOf(tries) {
-  return `in hand ${tries} ${(0, import_node_crypto5.randomUUID)()}`;
+  return tries === 0 ? "" : `in hand ${tries}`;
 }
-function triesIn(note2) {
-  return Number(/^in hand (\d+) /.exec(note2)?.[1] ?? 0);
-}
-function commitAtExit(records) {
-  process.off("beforeExit", onEnd).once("beforeExit", onEnd);
-  if (records.stuck !== void 0) {
-    stuck.add(records);
-    process.off("exit", failIfStuck).once("exit", failIfStuck);
-  }
-  if (waiting.add(records).size > MAX_WAITING) forget([...waiting][0]);
-}
-function forget(records) {
-  waiting.delete(records);
-  stuck.delete(records);
-}
-function isOwn(note2) {
-  return [...waiting].some(({ positions }) => positions.some((one) => one.note === note2));
-}
-function failIfStuck(exitCode) {
-  if (exitCode !== 0) return;
-  for (const records of stuck) {
-    if (records.progress?.isExcused) continue;
-    process.stderr.write(`Error: ${records.stuck}
-`);
-    process.exitCode = 1;
-  }
-}
-function onEnd(exitCode) {
-  for (const records of waiting) {
-    const { unfinished, interruption } = records.progress ?? {};
-    if (exitCode === 0 && !unfinished && interruption === void 0) void commit(records);
-  }
-  waiting.clear();
-}
-async function commit(records) {
-  const { settings, groupId, warn, positions } = records;
-  const cluster = new Cluster({ ...settings, onRetry() {
-  } });
-  try {
-    const notes = new Map(
-      (await listGroupOffsets(cluster, groupId, ASKING)).map((one) => [partitionName(one), one.metadata])
-    );
-    const due = positions.filter((one) => notes.get(partitionName(one)) === one.note);
-    for (const { error } of due.length > 0 ? await alterGroupOffsets(cluster, groupId, due, ASKING) : [])
-      if (error) throw error;
-    stuck.delete(records);
-  } catch (error) {
-    warn(
-      `The last records are not committed, so group ${groupId} will read them again. It may have other members. ${error.message}`
-    );
-  } finally {
-    cluster.close();
-  }
+function triesIn(note) {
+  return Number(/^in hand (\d+)/.exec(note)?.[1] ?? 0);
 }
 
 // client/consumer/commits.ts
 var MAX_NAMED_PARTITIONS = 5;
-var MAX_TRIES = 3;
-var ADVICE2 = "Leaving this to a plain close() is deprecated. If the records may not be handled, call close({ commit: 'handled' }). If they are, call commit() before close() or unsubscribe().";
+var ADVICE2 = "If they are handled, call commit() before close() or unsubscribe(). If they may not be, close({ commit: 'handled' }) ends this warning.";
 var ADVICE_IF_STUCK = 'If the job handles every record that it gets, add "await consumer.commit()" after that work. If it wants fewer, also pass maxRecords to poll(). If a record always fails, use run() or runBatch() with deadLetter.';
 var Commits = class {
   isAutomatic;
@@ -9606,10 +8953,8 @@ var Commits = class {
   failure;
   /** Set if the group makes no progress. */
   stuck;
-  /** How far the application is with the records in hand. */
-  progress = new Progress();
-  #isStrict = false;
-  #last;
+  /** Whether the application knows that the group reads the records in hand again. */
+  expectsRepeats = false;
   #background;
   #readers;
   #offsets;
@@ -9620,11 +8965,16 @@ var Commits = class {
     this.#readers = readers;
     this.#offsets = offsets;
     this.#isLost = isLost;
-    this.isAutomatic = background.settings.autoCommit;
+    this.isAutomatic = background.settings.autoCommit === true;
     this.#schedule(background.settings.autoCommitIntervalMs);
   }
-  get mayCommitAtExit() {
-    return this.isAutomatic && !this.#isStrict;
+  /** The loop of `run` and `runBatch` knows which records are finished, so it commits unless `autoCommit` is false. */
+  serveHandler() {
+    const { autoCommit, autoCommitIntervalMs } = this.#background.settings;
+    this.expectsRepeats = true;
+    this.isAutomatic = autoCommit !== false;
+    this.#schedule(autoCommitIntervalMs);
+    this.onFirstStart();
   }
   async commit(offsets) {
     const commits = offsets.map((offset) => {
@@ -9667,21 +9017,8 @@ var Commits = class {
   };
   /** Runs before the consumer gives up partitions. */
   async finish() {
-    const inHand = this.#positioned().filter((reader) => this.#readers.hasInHand(reader));
-    const leaves = this.mayCommitAtExit;
-    const counts = (leaves ? this.#positioned() : []).flatMap((reader) => {
-      const tries = triesIn(this.#noteAt(reader));
-      return tries > 0 ? [[reader, noteOf(tries)]] : [];
-    });
-    await this.autoCommit(
-      new Map([...counts, ...leaves && inHand.length > 0 ? this.#leaveToExit(inHand) : []])
-    );
+    await this.autoCommit(this.isAutomatic && !this.expectsRepeats ? this.#leaveInHand() : void 0);
     await this.#offsets.settled();
-  }
-  /** From now on, the end of the program commits no records in hand. */
-  beStrict() {
-    this.#isStrict = true;
-    if (this.#last !== void 0) forget(this.#last);
   }
   /** Notes the records that are handled now. The returned function throws if they are still not committed. */
   expectCommitted() {
@@ -9698,50 +9035,23 @@ var Commits = class {
         );
     };
   }
-  /** Returns the notes to commit. */
-  #leaveToExit(inHand) {
-    const { cluster, settings, warn } = this.#background;
-    const handled = inHand.map((reader) => this.handledOf(reader));
-    const { progress } = this;
-    const advice = progress.isOneByOne ? `${ADVICE2} ${LOOP_MAY_READ_AHEAD}` : ADVICE2;
-    const tell = (fate) => warn(
-      `The last records that the application got are not committed yet: ${offsetsText(handled)}. ${fate} ${advice}`
-    );
-    const { interruption } = progress;
-    if (interruption !== void 0) tell(`The group will read them again, because ${interruption}.`);
-    if (progress.isExcused) return /* @__PURE__ */ new Map();
-    const found = inHand.map((reader) => this.#noteAt(reader));
-    const tries = found.map((note2) => triesIn(note2) + 1);
-    const count = Math.min(...tries);
-    const stuck2 = count < MAX_TRIES ? void 0 : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${offsetsText(handled)}. ${ADVICE_IF_STUCK}`;
-    if (stuck2 !== void 0 && found.some(isOwn)) {
-      this.stuck = new Error(stuck2);
-      return new Map(inHand.map((reader) => [reader, ""]));
-    }
-    if (interruption === void 0)
-      tell(
-        progress.unfinished > 0 ? "The program has not finished them: it has left a loop early, a callback has not succeeded, or a record is unread. If it ends like this, the group will read them again." : "The program has read them, so they are committed if it ends by itself with exit code 0, even after an error that it has caught. They are delivered again after a signal, an abort or process.exit(), or if the group has other members."
+  /** Reports the records in hand, and returns the notes to commit. */
+  #leaveInHand() {
+    const { settings, warn } = this.#background;
+    const tries = new Map(this.#positioned().map((reader) => [reader, triesIn(this.#noteAt(reader))]));
+    const inHand = this.#positioned().filter((reader) => this.#readers.hasInHand(reader));
+    const places = offsetsText(inHand.map((reader) => this.handledOf(reader)));
+    const isStuck = inHand.length > 0 && inHand.every((reader) => tries.get(reader) + 1 >= MAX_TRIES);
+    for (const reader of inHand) tries.set(reader, isStuck ? 0 : tries.get(reader) + 1);
+    if (isStuck)
+      this.stuck = new Error(
+        `Group ${settings.groupId} makes no progress. ${MAX_TRIES} consumers in a row have left the same records uncommitted: ${places}. ${ADVICE_IF_STUCK}`
       );
-    const notes = tries.map(noteOf);
-    const positions = inHand.map(({ topic, partition, position, epoch }, index) => ({
-      topic,
-      partition,
-      offset: position,
-      leaderEpoch: epoch,
-      note: notes[index]
-    }));
-    const onWarning = settings.onWarning ?? cluster.settings.onWarning ?? warnByDefault;
-    commitAtExit(
-      this.#last = {
-        settings: cluster.settings,
-        groupId: settings.groupId,
-        warn: onWarning,
-        progress,
-        stuck: stuck2,
-        positions
-      }
-    );
-    return new Map(inHand.map((reader, index) => [reader, notes[index]]));
+    else if (inHand.length > 0)
+      warn(
+        `The last records that the application got are not committed, so the group will read them again: ${places}. ${ADVICE2}`
+      );
+    return new Map(Array.from(tries, ([reader, count]) => [reader, noteOf(count)]));
   }
   /** The metadata that an earlier consumer has committed, unless this one has handled records since. */
   #noteAt(reader) {
@@ -10410,6 +9720,34 @@ var JoinGroup = defineApi({
   }
 });
 
+// common/protocol/apis/leave-group.ts
+init_node_20();
+init_schema();
+var LeaveGroup = defineApi({
+  key: 13,
+  name: "LeaveGroup",
+  versions: "0-5",
+  flexible: "4+",
+  request: {
+    groupId: t.string,
+    memberId: t.string.versions("0-2"),
+    members: t.array({
+      memberId: t.string,
+      groupInstanceId: t.string.nullable().default(null),
+      reason: t.string.nullable().versions("5+").default(null)
+    }).versions("3+")
+  },
+  response: {
+    throttleTimeMs: t.int32.versions("1+"),
+    errorCode: t.int16,
+    members: t.array({
+      memberId: t.string,
+      groupInstanceId: t.string.nullable(),
+      errorCode: t.int16
+    }).versions("3+")
+  }
+});
+
 // common/protocol/apis/sync-group.ts
 init_node_20();
 init_schema();
@@ -10536,6 +9874,39 @@ function moveOne(hands) {
 // client/consumer/group/classic-messages.ts
 init_node_20();
 init_reader();
+
+// common/protocol/records/consumer-protocol.ts
+init_node_20();
+init_schema();
+var ConsumerProtocolSubscription = defineMessage({
+  name: "ConsumerProtocolSubscription",
+  versions: "0-3",
+  flexible: "none",
+  fields: {
+    topics: t.array(t.string),
+    userData: t.bytes.nullable().default(null),
+    ownedPartitions: t.array({
+      topic: t.string,
+      partitions: t.array(t.int32)
+    }).versions("1+"),
+    generationId: t.int32.versions("2+").default(-1),
+    rackId: t.string.nullable().versions("3+").default(null)
+  }
+});
+var ConsumerProtocolAssignment = defineMessage({
+  name: "ConsumerProtocolAssignment",
+  versions: "0-3",
+  flexible: "none",
+  fields: {
+    assignedPartitions: t.array({
+      topic: t.string,
+      partitions: t.array(t.int32)
+    }),
+    userData: t.bytes.nullable().default(null)
+  }
+});
+
+// client/consumer/group/classic-messages.ts
 init_writer();
 function encodeSubscription(assignor, topics, owned, generationId) {
   const userData = assignor.userData?.(generationId) ?? null;
@@ -11506,7 +10877,6 @@ var DEFAULTS3 = {
   heartbeatIntervalMs: 3e3,
   maxPollIntervalMs: 3e5,
   maxPollRecords: 500,
-  autoCommit: true,
   autoCommitIntervalMs: 5e3,
   autoOffsetReset: "earliest",
   readCommitted: true,
@@ -11593,7 +10963,7 @@ function settingsOf3(options, warn) {
     throw new RangeError(
       `The heartbeat interval, ${heartbeatIntervalMs} ms, must be shorter than the session timeout, ${sessionTimeoutMs} ms.`
     );
-  return { ...settings, autoCommit: settings.autoCommit && groupId !== void 0 };
+  return groupId === void 0 ? { ...settings, autoCommit: false } : settings;
 }
 function consumerOptionsOf(properties) {
   const isolation = properties.choice("isolation.level", ["read_committed", "read_uncommitted"]);
@@ -11648,7 +11018,7 @@ init_node_20();
 
 // client/consumer/dead-letters.ts
 init_node_20();
-var import_node_util7 = __toESM(require_node_util(), 1);
+var import_node_util6 = __toESM(require_node_util(), 1);
 
 // client/dead-letter.ts
 init_node_20();
@@ -11667,7 +11037,7 @@ function deadLetterOf(topic, exception, message, { place, content }, more = {}) 
 
 // client/consumer/error-text.ts
 init_node_20();
-var import_node_util6 = __toESM(require_node_util(), 1);
+var import_node_util5 = __toESM(require_node_util(), 1);
 var MAX_MESSAGE_CHARS = 1e3;
 var MAX_STACK_CHARS = 4e3;
 var MAX_CAUSES = 5;
@@ -11700,7 +11070,7 @@ function reasonOf(error) {
 }
 function ownMessageOf(error) {
   const message = error?.message ?? error;
-  return typeof message === "string" ? message : (0, import_node_util6.inspect)(message);
+  return typeof message === "string" ? message : (0, import_node_util5.inspect)(message);
 }
 
 // client/consumer/dead-letters.ts
@@ -11711,7 +11081,7 @@ var DeadLetters = class {
   #producer;
   constructor(background, topic) {
     if (!/^[\w.-]{1,249}$/.test(topic))
-      throw new RangeError(`The option deadLetter is ${(0, import_node_util7.inspect)(topic)}. It must be the name of a topic.`);
+      throw new RangeError(`The option deadLetter is ${(0, import_node_util6.inspect)(topic)}. It must be the name of a topic.`);
     this.#background = background;
     this.topic = topic;
   }
@@ -11936,7 +11306,7 @@ function runSettingsOf(owner, handler, options, { autoCommit, maxPollRecords }, 
       {
         names: /^autocommit$/,
         write: "it among the options of the Consumer",
-        harms: (value) => !value && autoCommit
+        harms: (value) => !value && autoCommit !== false
       },
       { names: /^partitionsconsumedconcurrently$/, write: "concurrency" },
       { names: /^(maxrecords|maxwaitms|eachbatch)$/, write: "runBatch(handler, { maxRecords, maxWaitMs })" }
@@ -11959,6 +11329,7 @@ function runSettingsOf(owner, handler, options, { autoCommit, maxPollRecords }, 
 
 // client/consumer/consumer.ts
 var ONE_READER = "Another poll of this consumer is under way, or a call of run. Wait for it first.";
+var WHO_COMMITS = 'In a group, poll and for await need the option autoCommit of the Consumer. Pass autoCommit: false, and call "await consumer.commit()" when the records are finished. Pass autoCommit: true only if each record is finished before you ask for more. run and runBatch need no option.';
 var CLUSTER_CLOSED = new KafkaError("NETWORK_EXCEPTION", "Its Cluster was closed first.");
 var LISTENER_RULES = {
   owner: "subscribe",
@@ -12005,7 +11376,7 @@ var Consumer = class {
   /** Joins the group at the next poll. Another call replaces the topics and the listeners. */
   subscribe(topics, listeners = {}) {
     this.#needGroup("subscribe");
-    if (!(["string", "function"].includes(typeof topics) || Array.isArray(topics) || import_node_util8.types.isRegExp(topics)))
+    if (!(["string", "function"].includes(typeof topics) || Array.isArray(topics) || import_node_util7.types.isRegExp(topics)))
       throw new RangeError(`subscribe needs a topic, an array of topics or a RegExp, not ${kindOf(topics)}.`);
     const wanted = typeof topics === "string" ? [topics] : "map" in topics ? [...new Set(topics)] : topics;
     if (Array.isArray(wanted) && (wanted.length === 0 || wanted.some((name) => !name || typeof name !== "string")))
@@ -12150,7 +11521,7 @@ var Consumer = class {
       throw new RangeError(`This consumer has no topics. Call subscribe or assign before ${call2}.`);
     const isClosing = () => this.#closing !== void 0;
     const retries = (retry ?? deadLetter ?? onFailure) === void 0 ? void 0 : new Retries(background, readers, { isClosing, isLost: () => this.#ownership.isLost }, settings);
-    this.#commits.beStrict();
+    this.#commits.serveHandler();
     readers.release();
     readers.isConcurrent = concurrency > 1;
     this.#tellsCallsApart = call2 === "runBatch" || concurrency > 1;
@@ -12186,24 +11557,19 @@ var Consumer = class {
   /**
    * Waits for records. The records of earlier polls now count as handled. It returns none if the time is up, if the consumer is closed
    * meanwhile, or if a position has moved past offsets without records for the application, such as the marker of a transaction.
+   * In a group, it needs the option `autoCommit`.
    */
   async poll(options = {}) {
     const given2 = typeof options === "number" ? { timeoutMs: options } : options;
-    return this.#poll(given2, (records) => {
-      if (this.#commits.mayCommitAtExit)
-        observe(records, this.#commits.progress = new Progress(given2.signal));
-    });
-  }
-  async #poll(options, onRecords) {
-    const { timeoutMs = Infinity, signal, maxRecords = this.settings.maxPollRecords } = options;
+    const { timeoutMs = Infinity, signal, maxRecords = this.settings.maxPollRecords } = given2;
     this.#needOpen();
     if (this.#isBusy()) throw new RangeError(ONE_READER);
+    if (this.settings.autoCommit === void 0) throw new RangeError(WHO_COMMITS);
     if (!(maxRecords >= 1)) throw new RangeError(`maxRecords is ${maxRecords}. It must be at least 1.`);
     const { pollBell } = this.#background;
     const deadlineMs = performance.now() + timeoutMs;
     this.#isPolling = true;
-    if (this.#commits.mayCommitAtExit) watchSignals();
-    if (!signal?.aborted || this.#commits.progress.unfinished === 0) this.#readers.release();
+    if (!signal?.aborted) this.#readers.release();
     try {
       if (performance.now() >= this.#turnEndsMs) {
         await (0, import_promises10.setImmediate)();
@@ -12213,7 +11579,6 @@ var Consumer = class {
         while (this.#closing === void 0 && this.#ownership.hasChanges) await this.#ownership.runChanges();
         if (this.#closing !== void 0 || signal?.aborted) return [];
         const records = this.#take(maxRecords);
-        if (records?.length) onRecords?.(records);
         if (records !== void 0) return records;
         const nowMs2 = performance.now();
         if (!(nowMs2 < deadlineMs)) return [];
@@ -12231,45 +11596,26 @@ var Consumer = class {
    * `commit`, `seek` and `pause` inside the loop are exact. A record counts as handled when the loop asks for the next one.
    */
   records({ signal } = {}) {
-    const progress = new Progress(signal);
-    progress.isOneByOne = true;
     const isOver = () => this.#closing !== void 0 || signal?.aborted === true;
     const wait = async () => {
       while (!isOver()) {
-        const [value] = await this.#poll({ signal, maxRecords: 1 });
+        const [value] = await this.poll({ signal, maxRecords: 1 });
         if (value !== void 0) return { value, done: false };
       }
       return { value: void 0, done: true };
     };
     const iterator = {
       next: () => {
-        if (!this.#isBusy()) {
-          this.#readers.release();
-          progress.unfinished = 0;
-          this.#commits.progress = progress;
-        }
+        if (!this.#isBusy()) this.#readers.release();
         const value = this.#needsPoll() || isOver() ? void 0 : this.#readers.next();
         return value === void 0 ? wait() : Promise.resolve({ value, done: false });
       },
-      // A `break` and an error look the same from here.
-      return: (value) => {
-        progress.unfinished = 1;
-        return Promise.resolve({ value, done: true });
-      },
-      [Symbol.asyncIterator]: () => {
-        this.#warnOfStream(iterator);
-        return iterator;
-      }
+      [Symbol.asyncIterator]: () => iterator
     };
     return iterator;
   }
   [Symbol.asyncIterator]() {
-    this.#warnOfStream(this);
     return this.records();
-  }
-  #warnOfStream(iterable) {
-    if (this.#commits.isAutomatic && isCalledByStream(iterable[Symbol.asyncIterator]))
-      this.#background.warn(STREAM_READS_AHEAD);
   }
   /**
    * Commits these offsets, or the positions. It waits through rebalances and changes of the coordinator. It throws a
@@ -12302,13 +11648,13 @@ var Consumer = class {
     this.#member.joinAgain();
   }
   /**
-   * Waits for the running handlers, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
+   * Waits for the running handlers, commits the handled records if the consumer commits by itself, and leaves the group. It rejects if the
    * commit fails. The cluster stays open. Inside the handler, it resolves at once, and `run` reports the outcome.
    */
-  close({ timeoutMs = STOP_TIMEOUT_MS, commit: commit2 } = {}) {
-    if (commit2 === "handled" || commit2 === false) this.#commits.beStrict();
-    else if (commit2 && this.#loop === void 0) this.#readers.release();
-    if (commit2 !== void 0 && !commit2) this.#commits.isAutomatic = false;
+  close({ timeoutMs = STOP_TIMEOUT_MS, commit } = {}) {
+    if (commit === "handled" || commit === false) this.#commits.expectsRepeats = true;
+    else if (commit && this.#loop === void 0) this.#readers.release();
+    if (commit !== void 0 && !commit) this.#commits.isAutomatic = false;
     this.#closing ??= Promise.resolve().then(() => this.#close(timeoutMs));
     if (this.#loop !== void 0) this.#closing.catch(() => {
     });
@@ -12408,14 +11754,14 @@ function checkPlace(partition, place) {
 function checkOffset(partition, offset) {
   if (!Number.isSafeInteger(offset) || offset < 0)
     throw new RangeError(
-      `${(0, import_node_util8.inspect)(offset)} is not a valid offset for ${partitionName(partition)}. It must be a whole number of 0 or more.`
+      `${(0, import_node_util7.inspect)(offset)} is not a valid offset for ${partitionName(partition)}. It must be a whole number of 0 or more.`
     );
 }
 
 // client/share/workers.ts
 init_node_20();
 var import_node_async_hooks2 = __toESM(require_node_async_hooks(), 1);
-var import_node_util9 = __toESM(require_node_util(), 1);
+var import_node_util8 = __toESM(require_node_util(), 1);
 init_errors();
 var Reject = class extends Error {
   name = "Reject";
@@ -12470,7 +11816,7 @@ var Workers = class {
     const [background, fetcher] = [this.#background, this.#fetcher];
     fetcher.demand = {
       acquireMode: "record_limit",
-      records: (waiting2) => concurrency - this.#jobs.size - waiting2
+      records: (waiting) => concurrency - this.#jobs.size - waiting
     };
     fetcher.planSoon();
     try {
@@ -12496,7 +11842,7 @@ var Workers = class {
       await this.#context.run(number, this.#handler, record, { signal: stop.signal });
     } catch (error) {
       outcome = error instanceof Reject ? "reject" : "release";
-      problem = error instanceof Reject ? `The handler has rejected ${placeOf(record)}.${error.message && ` ${error.message}`}` : `The handler has failed at ${placeOf(record)}, in delivery ${record.deliveryCount}. The record is released. ${error instanceof Error ? String(error) : (0, import_node_util9.inspect)(error)}`;
+      problem = error instanceof Reject ? `The handler has rejected ${placeOf(record)}.${error.message && ` ${error.message}`}` : `The handler has failed at ${placeOf(record)}, in delivery ${record.deliveryCount}. The record is released. ${error instanceof Error ? String(error) : (0, import_node_util8.inspect)(error)}`;
     }
     lock.onLoss = void 0;
     if (!this.#jobs.delete(number)) return;
@@ -12767,6 +12113,58 @@ var ShareGroupDescribe = defineApi({
 
 // client/admin/share-groups.ts
 init_errors();
+
+// client/admin/coordinators.ts
+init_node_20();
+init_errors();
+
+// common/runtime/at-once.ts
+init_node_20();
+async function atOnce2(limit, items, action) {
+  const iterator = items[Symbol.iterator]();
+  let failure;
+  const work = async () => {
+    for (let next = iterator.next(); !next.done && failure === void 0; next = iterator.next()) {
+      try {
+        await action(next.value);
+      } catch (error) {
+        failure ??= { error };
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: limit }, work));
+  if (failure !== void 0) throw failure.error;
+}
+
+// client/admin/coordinators.ts
+var MAX_CALLS_AT_ONCE = 32;
+function askAllBrokers(cluster, what, options, ask) {
+  const attempt = async () => {
+    const brokers = (await cluster.refresh([])).brokers.toSorted((a, b) => a.nodeId - b.nodeId);
+    return (await Promise.all(brokers.map((broker) => ask(cluster.connection(broker), broker.nodeId)))).flat();
+  };
+  return cluster.retry(what, attempt, options);
+}
+function askCoordinator2(cluster, what, [kind, key], options, ask) {
+  const attempt = () => cluster.withCoordinator(kind, key, (address) => ask(cluster.connection(address)));
+  return cluster.retry(what, attempt, options);
+}
+async function nodeIdOf(cluster, { address }) {
+  const find = () => cluster.brokers.find(({ host, port }) => host === address.host && port === address.port)?.nodeId;
+  if (find() === void 0) await cluster.refresh([]);
+  const nodeId = find();
+  if (nodeId === void 0) throw new KafkaError("COORDINATOR_NOT_AVAILABLE");
+  return nodeId;
+}
+async function forEachKey(keys, call2) {
+  const results = [];
+  await atOnce2(MAX_CALLS_AT_ONCE, keys.entries(), async ([index, key]) => {
+    results[index] = await call2(key);
+  });
+  return results;
+}
+
+// client/admin/share-groups.ts
 function describeShareGroup(cluster, groupId, options = {}) {
   return askShareCoordinator(cluster, "ShareGroupDescribe", groupId, options, async (coordinator) => {
     const request = { groupIds: [groupId], includeAuthorizedOperations: false };
@@ -13172,8 +12570,8 @@ var Locks = class {
   #unsent = /* @__PURE__ */ new Set();
   /** Refused together with locks of another grant. A broker refuses all of a partition's acknowledgements if one is wrong. */
   #suspects = /* @__PURE__ */ new WeakSet();
-  constructor(events2) {
-    this.#events = events2;
+  constructor(events) {
+    this.#events = events;
   }
   get isEmpty() {
     return this.#held.size === 0;
@@ -13315,12 +12713,12 @@ var ShareSession = class {
   /** The partitions that the broker has in the session. */
   #told = [];
   #failures = 0;
-  constructor(background, address, memberId, events2) {
+  constructor(background, address, memberId, events) {
     this.#background = background;
     this.#address = address;
     this.#identity = { groupId: background.settings.groupId, memberId };
-    this.#events = events2;
-    this.locks = new Locks(events2);
+    this.#events = events;
+    this.locks = new Locks(events);
   }
   get isOpen() {
     return this.#epoch !== OPEN_SESSION;
@@ -13878,7 +13276,7 @@ var ShareConsumer = class {
     this.#fetcher.join(this.#topics);
     this.#fetcher.demand = {
       acquireMode: this.settings.acquireMode,
-      records: (waiting2) => waiting2 + this.#renewed.length > 0 ? 0 : maxRecords
+      records: (waiting) => waiting + this.#renewed.length > 0 ? 0 : maxRecords
     };
     signal?.addEventListener("abort", pollBell.ring);
     const isEnded = () => this.#closing !== void 0 || signal?.aborted === true;
@@ -13973,15 +13371,15 @@ var ShareConsumer = class {
   }
   /** Throws the first acknowledgement that fails during `send`. */
   async #confirmed(send2) {
-    const commit2 = {};
-    this.#commits.add(commit2);
-    await send2().finally(() => this.#commits.delete(commit2));
-    if (commit2.failure !== void 0) throw commit2.failure;
+    const commit = {};
+    this.#commits.add(commit);
+    await send2().finally(() => this.#commits.delete(commit));
+    if (commit.failure !== void 0) throw commit.failure;
   }
   #onAcknowledged(outcome) {
     const { error } = outcome;
     if (error !== void 0)
-      for (const commit2 of this.#commits) commit2.failure ??= lossOf({ ...outcome, error });
+      for (const commit of this.#commits) commit.failure ??= lossOf({ ...outcome, error });
     try {
       this.settings.onAcknowledged?.(outcome);
     } catch (thrown) {
@@ -15019,6 +14417,331 @@ function updateFeatures(cluster, levels, kind, { validateOnly = false, ...option
     }
     return errors;
   });
+}
+
+// client/admin/groups.ts
+init_node_20();
+
+// common/protocol/apis/consumer-group-describe.ts
+init_node_20();
+init_schema();
+var ConsumerGroupDescribe = defineApi({
+  key: 69,
+  name: "ConsumerGroupDescribe",
+  versions: "0-1",
+  flexible: "0+",
+  request: {
+    groupIds: t.array(t.string),
+    includeAuthorizedOperations: t.boolean
+  },
+  response: {
+    throttleTimeMs: t.int32,
+    groups: t.array({
+      errorCode: t.int16,
+      errorMessage: t.string.nullable().default(null),
+      groupId: t.string,
+      groupState: t.string,
+      groupEpoch: t.int32,
+      assignmentEpoch: t.int32,
+      assignorName: t.string,
+      members: t.array({
+        memberId: t.string,
+        instanceId: t.string.nullable().default(null),
+        rackId: t.string.nullable().default(null),
+        memberEpoch: t.int32,
+        clientId: t.string,
+        clientHost: t.string,
+        subscribedTopicNames: t.array(t.string),
+        subscribedTopicRegex: t.string.nullable().default(null),
+        assignment: t.struct({
+          topicPartitions: t.array({
+            topicId: t.uuid,
+            topicName: t.string,
+            partitions: t.array(t.int32)
+          })
+        }),
+        targetAssignment: t.struct({
+          topicPartitions: t.array({
+            topicId: t.uuid,
+            topicName: t.string,
+            partitions: t.array(t.int32)
+          })
+        }),
+        memberType: t.int8.versions("1+").default(-1)
+      }),
+      authorizedOperations: t.int32.default(-2147483648)
+    })
+  }
+});
+
+// common/protocol/apis/delete-groups.ts
+init_node_20();
+init_schema();
+var DeleteGroups = defineApi({
+  key: 42,
+  name: "DeleteGroups",
+  versions: "0-2",
+  flexible: "2+",
+  request: {
+    groupsNames: t.array(t.string)
+  },
+  response: {
+    throttleTimeMs: t.int32,
+    results: t.array({
+      groupId: t.string,
+      errorCode: t.int16
+    })
+  }
+});
+
+// common/protocol/apis/describe-groups.ts
+init_node_20();
+init_schema();
+var DescribeGroups = defineApi({
+  key: 15,
+  name: "DescribeGroups",
+  versions: "0-6",
+  flexible: "5+",
+  request: {
+    groups: t.array(t.string),
+    includeAuthorizedOperations: t.boolean.versions("3+")
+  },
+  response: {
+    throttleTimeMs: t.int32.versions("1+"),
+    groups: t.array({
+      errorCode: t.int16,
+      errorMessage: t.string.nullable().versions("6+").default(null),
+      groupId: t.string,
+      groupState: t.string,
+      protocolType: t.string,
+      protocolData: t.string,
+      members: t.array({
+        memberId: t.string,
+        groupInstanceId: t.string.nullable().versions("4+").default(null),
+        clientId: t.string,
+        clientHost: t.string,
+        memberMetadata: t.bytes,
+        memberAssignment: t.bytes
+      }),
+      authorizedOperations: t.int32.versions("3+").default(-2147483648)
+    })
+  }
+});
+
+// common/protocol/apis/list-groups.ts
+init_node_20();
+init_schema();
+var ListGroups = defineApi({
+  key: 16,
+  name: "ListGroups",
+  versions: "0-5",
+  flexible: "3+",
+  request: {
+    statesFilter: t.array(t.string).versions("4+"),
+    typesFilter: t.array(t.string).versions("5+")
+  },
+  response: {
+    throttleTimeMs: t.int32.versions("1+"),
+    errorCode: t.int16,
+    groups: t.array({
+      groupId: t.string,
+      protocolType: t.string,
+      groupState: t.string.versions("4+"),
+      groupType: t.string.versions("5+")
+    })
+  }
+});
+
+// common/protocol/apis/offset-delete.ts
+init_node_20();
+init_schema();
+var OffsetDelete = defineApi({
+  key: 47,
+  name: "OffsetDelete",
+  versions: "0",
+  flexible: "none",
+  request: {
+    groupId: t.string,
+    topics: t.array({
+      name: t.string,
+      partitions: t.array({
+        partitionIndex: t.int32
+      })
+    })
+  },
+  response: {
+    errorCode: t.int16,
+    throttleTimeMs: t.int32,
+    topics: t.array({
+      name: t.string,
+      partitions: t.array({
+        partitionIndex: t.int32,
+        errorCode: t.int16
+      })
+    })
+  }
+});
+
+// client/admin/groups.ts
+init_errors();
+init_reader();
+var WITH_TOPIC_NAMES = { maxVersion: 9 };
+var WITH_SEVERAL_MEMBERS = { minVersion: 3 };
+async function listGroups(cluster, options = {}) {
+  const groups = await askAllBrokers(cluster, "ListGroups", options, async (broker) => {
+    return checked(await broker.request(ListGroups, { statesFilter: [], typesFilter: [] })).groups;
+  });
+  const byId = new Map(groups.map((group) => [group.groupId, group]));
+  return [...byId.values()].map(({ groupId, groupType, protocolType, groupState }) => ({
+    groupId,
+    type: groupType === "" ? null : groupType[0].toUpperCase() + groupType.slice(1),
+    protocolType,
+    state: groupState || "Unknown"
+  }));
+}
+function isConsumerGroup({ protocolType }) {
+  return protocolType === "consumer" || protocolType === "";
+}
+function describeGroup(cluster, groupId, options = {}) {
+  return askCoordinator2(cluster, "DescribeGroups", ["group", groupId], options, async (coordinator) => {
+    const group = await describeConsumerProtocol(coordinator, groupId).catch((error) => {
+      const name = error instanceof KafkaError ? error.error : void 0;
+      if (name !== "GROUP_ID_NOT_FOUND" && name !== "UNSUPPORTED_VERSION") throw error;
+      return describeClassic(coordinator, groupId).catch((second) => {
+        throw second instanceof KafkaError && second.error === name ? error : second;
+      });
+    });
+    return { ...group, coordinator: { nodeId: await nodeIdOf(cluster, coordinator), ...coordinator.address } };
+  });
+}
+async function describeConsumerProtocol(coordinator, groupId) {
+  const request = { groupIds: [groupId], includeAuthorizedOperations: false };
+  const group = checked((await coordinator.request(ConsumerGroupDescribe, request)).groups[0]);
+  const partitionsOf2 = ({
+    topicPartitions
+  }) => topicPartitions.flatMap(
+    ({ topicName: topic, partitions }) => partitions.map((partition) => ({ topic, partition }))
+  );
+  return {
+    groupId,
+    type: "Consumer",
+    protocolType: "consumer",
+    state: group.groupState,
+    assignor: group.assignorName,
+    groupEpoch: group.groupEpoch,
+    targetAssignmentEpoch: group.assignmentEpoch,
+    members: group.members.map((member) => ({
+      memberId: member.memberId,
+      instanceId: member.instanceId,
+      clientId: member.clientId,
+      host: member.clientHost,
+      assignment: partitionsOf2(member.assignment),
+      targetAssignment: partitionsOf2(member.targetAssignment),
+      epoch: member.memberEpoch,
+      upgraded: member.memberType < 0 ? null : member.memberType === 1
+    }))
+  };
+}
+async function describeClassic(coordinator, groupId) {
+  const request = { groups: [groupId], includeAuthorizedOperations: false };
+  const group = checked((await coordinator.request(DescribeGroups, request)).groups[0]);
+  return {
+    groupId,
+    type: "Classic",
+    protocolType: group.protocolType,
+    state: group.groupState,
+    assignor: group.protocolData,
+    groupEpoch: null,
+    targetAssignmentEpoch: null,
+    members: group.members.map((member) => ({
+      memberId: member.memberId,
+      instanceId: member.groupInstanceId,
+      clientId: member.clientId,
+      host: member.clientHost,
+      assignment: group.protocolType === "consumer" ? readAssignment(member.memberAssignment) : [],
+      targetAssignment: null,
+      epoch: null,
+      upgraded: null
+    }))
+  };
+}
+function readAssignment(bytes) {
+  try {
+    const reader = new ByteReader(bytes);
+    const version = Math.min(reader.int16(), ConsumerProtocolAssignment.versions.max);
+    return ConsumerProtocolAssignment.decode(version, reader).assignedPartitions.flatMap(
+      ({ topic, partitions }) => partitions.map((partition) => ({ topic, partition }))
+    );
+  } catch {
+    return [];
+  }
+}
+function deleteGroup(cluster, groupId, options = {}) {
+  return askCoordinator2(cluster, "DeleteGroups", ["group", groupId], options, async (coordinator) => {
+    checked((await coordinator.request(DeleteGroups, { groupsNames: [groupId] })).results[0]);
+  });
+}
+async function removeGroupMembers(cluster, groupId, members, options = {}) {
+  if (members.length === 0) return [];
+  const leaving = members.map(({ memberId = "", groupInstanceId = null }) => ({ memberId, groupInstanceId }));
+  return askCoordinator2(cluster, "LeaveGroup", ["group", groupId], options, async (coordinator) => {
+    const request = { groupId, memberId: "", members: leaving };
+    const response = await coordinator.request(LeaveGroup, request, WITH_SEVERAL_MEMBERS);
+    if (errorOf(response)?.error !== "UNKNOWN_MEMBER_ID") checked(response);
+    return leaving.map((member, index) => {
+      const error = errorOf(response.members[index] ?? response);
+      return { ...member, ...error && { error } };
+    });
+  });
+}
+function listGroupOffsets(cluster, groupId, options = {}) {
+  return askCoordinator2(cluster, "OffsetFetch", ["group", groupId], options, async (coordinator) => {
+    const all = { groupId, topics: null };
+    const response = await coordinator.request(OffsetFetch, { ...all, groups: [all] }, WITH_TOPIC_NAMES);
+    return checked(response.groups[0] ?? response).topics.flatMap(
+      ({ name, partitions }) => partitions.filter((partition) => checked(partition).committedOffset >= 0).map(({ partitionIndex, committedOffset, committedLeaderEpoch, metadata }) => ({
+        topic: name,
+        partition: partitionIndex,
+        offset: committedOffset,
+        leaderEpoch: committedLeaderEpoch < 0 ? null : committedLeaderEpoch,
+        metadata: metadata ?? ""
+      }))
+    );
+  });
+}
+function alterGroupOffsets(cluster, groupId, offsets, options = {}) {
+  const topics = byTopic(offsets, ({ partition, offset, leaderEpoch, metadata }) => ({
+    partitionIndex: partition,
+    committedOffset: offset,
+    committedLeaderEpoch: leaderEpoch ?? -1,
+    committedMetadata: metadata ?? ""
+  }));
+  return askCoordinator2(
+    cluster,
+    "OffsetCommit",
+    ["group", groupId],
+    options,
+    async (coordinator) => resultsOf(await coordinator.request(OffsetCommit, { groupId, memberId: "", topics }, WITH_TOPIC_NAMES))
+  );
+}
+function deleteGroupOffsets(cluster, groupId, partitions, options = {}) {
+  const topics = byTopic(partitions, ({ partition }) => ({ partitionIndex: partition }));
+  return askCoordinator2(
+    cluster,
+    "OffsetDelete",
+    ["group", groupId],
+    options,
+    async (coordinator) => resultsOf(checked(await coordinator.request(OffsetDelete, { groupId, topics })))
+  );
+}
+function resultsOf(response) {
+  return response.topics.flatMap(
+    ({ name: topic, partitions }) => partitions.map((answer) => {
+      const error = errorOf(answer);
+      if (error?.retriable && error.error !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
+      return { topic, partition: answer.partitionIndex, ...error && { error } };
+    })
+  );
 }
 
 // client/admin/log-dirs.ts
@@ -16124,7 +15847,7 @@ function fenceProducer(cluster, transactionalId, options = {}) {
 
 // client/admin/users.ts
 init_node_20();
-var import_node_crypto6 = __toESM(require_node_crypto(), 1);
+var import_node_crypto5 = __toESM(require_node_crypto(), 1);
 
 // common/protocol/apis/alter-user-scram-credentials.ts
 init_node_20();
@@ -16184,7 +15907,7 @@ init_scram();
 var MECHANISMS3 = Object.keys(SCRAM_MECHANISMS);
 var SALT_BYTES = 24;
 async function salted(mechanism, password, iterations = MIN_ITERATIONS) {
-  const salt = (0, import_node_crypto6.randomBytes)(SALT_BYTES);
+  const salt = (0, import_node_crypto5.randomBytes)(SALT_BYTES);
   const saltedPassword = await saltPassword(mechanism, password, salt, iterations);
   return { mechanism, iterations, salt, saltedPassword };
 }

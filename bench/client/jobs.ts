@@ -21,7 +21,7 @@ type Start = (address: string, work: () => Promise<void>) => Promise<() => Promi
 const CLIENTS: Record<string, Start> = {
   async ours(address, work) {
     const cluster = new Cluster({ bootstrap: [address] })
-    const consumer = new Consumer(cluster, { groupId: randomUUID(), autoCommit: true })
+    const consumer = new Consumer(cluster, { groupId: randomUUID() })
     consumer.subscribe(TOPIC)
     const running = consumer.run(work, { concurrency: PARTITIONS, signal: new AbortController().signal })
     return () => Promise.all([consumer.close(), running]).finally(() => cluster.close())

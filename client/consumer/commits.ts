@@ -8,18 +8,13 @@ import { listed } from '../../common/runtime/words.ts'
 import { partitionName } from '../admin/leaders.ts'
 import type { Background } from './background.ts'
 import { CommitFailedError, type GroupOffsets, type PartitionOffset } from './group/offsets.ts'
+import { MAX_TRIES, noteOf, triesIn } from './last-records.ts'
 import type { PartitionReader } from './partition-reader.ts'
-import { Progress } from './progress.ts'
-import { LOOP_MAY_READ_AHEAD } from './read-ahead.ts'
 import type { Readers } from './readers.ts'
-import { commitAtExit, forget, isOwn, type LastRecords, noteOf, triesIn } from './last-records.ts'
-import { warnByDefault } from '../option-check.ts'
 
 const MAX_NAMED_PARTITIONS = 5
-/** So many consumers in a row may end with the same records in hand. The last one fails, unless its program commits them. */
-const MAX_TRIES = 3
 const ADVICE =
-  "Leaving this to a plain close() is deprecated. If the records may not be handled, call close({ commit: 'handled' }). If they are, call commit() before close() or unsubscribe()."
+  "If they are handled, call commit() before close() or unsubscribe(). If they may not be, close({ commit: 'handled' }) ends this warning."
 const ADVICE_IF_STUCK =
   'If the job handles every record that it gets, add "await consumer.commit()" after that work. If it wants fewer, also pass maxRecords to poll(). If a record always fails, use run() or runBatch() with deadLetter.'
 
@@ -31,10 +26,8 @@ export class Commits {
   failure: KafkaError | undefined
   /** Set if the group makes no progress. */
   stuck: Error | undefined
-  /** How far the application is with the records in hand. */
-  progress = new Progress()
-  #isStrict = false
-  #last: LastRecords | undefined
+  /** Whether the application knows that the group reads the records in hand again. */
+  expectsRepeats = false
   readonly #background: Background
   readonly #readers: Readers
   readonly #offsets: GroupOffsets
@@ -46,12 +39,18 @@ export class Commits {
     this.#readers = readers
     this.#offsets = offsets
     this.#isLost = isLost
-    this.isAutomatic = background.settings.autoCommit
+    this.isAutomatic = background.settings.autoCommit === true
     this.#schedule(background.settings.autoCommitIntervalMs)
   }
 
-  get mayCommitAtExit(): boolean {
-    return this.isAutomatic && !this.#isStrict
+  /** The loop of `run` and `runBatch` knows which records are finished, so it commits unless `autoCommit` is false. */
+  serveHandler(): void {
+    const { autoCommit, autoCommitIntervalMs } = this.#background.settings
+    this.expectsRepeats = true
+    this.isAutomatic = autoCommit !== false
+    this.#schedule(autoCommitIntervalMs)
+    // `assign` may have found its starts already.
+    this.onFirstStart()
   }
 
   async commit(offsets: readonly PartitionOffset[]): Promise<void> {
@@ -100,23 +99,8 @@ export class Commits {
 
   /** Runs before the consumer gives up partitions. */
   async finish(): Promise<void> {
-    const inHand = this.#positioned().filter((reader) => this.#readers.hasInHand(reader))
-    const leaves = this.mayCommitAtExit
-    // A partition that has not advanced keeps its count, also if this consumer got no records from it.
-    const counts = (leaves ? this.#positioned() : []).flatMap((reader) => {
-      const tries = triesIn(this.#noteAt(reader))
-      return tries > 0 ? [[reader, noteOf(tries)] as const] : []
-    })
-    await this.autoCommit(
-      new Map([...counts, ...(leaves && inHand.length > 0 ? this.#leaveToExit(inHand) : [])]),
-    )
+    await this.autoCommit(this.isAutomatic && !this.expectsRepeats ? this.#leaveInHand() : undefined)
     await this.#offsets.settled()
-  }
-
-  /** From now on, the end of the program commits no records in hand. */
-  beStrict(): void {
-    this.#isStrict = true
-    if (this.#last !== undefined) forget(this.#last)
   }
 
   /** Notes the records that are handled now. The returned function throws if they are still not committed. */
@@ -135,58 +119,25 @@ export class Commits {
     }
   }
 
-  /** Returns the notes to commit. */
-  #leaveToExit(inHand: readonly PartitionReader[]): Map<PartitionReader, string> {
-    const { cluster, settings, warn } = this.#background
-    const handled = inHand.map((reader) => this.handledOf(reader))
-    const { progress } = this
-    const advice = progress.isOneByOne ? `${ADVICE} ${LOOP_MAY_READ_AHEAD}` : ADVICE
-    const tell = (fate: string): void =>
+  /** Reports the records in hand, and returns the notes to commit. */
+  #leaveInHand(): Map<PartitionReader, string> {
+    const { settings, warn } = this.#background
+    // A partition that has not advanced keeps its count, also if this consumer got no records from it.
+    const tries = new Map(this.#positioned().map((reader) => [reader, triesIn(this.#noteAt(reader))]))
+    const inHand = this.#positioned().filter((reader) => this.#readers.hasInHand(reader))
+    const places = offsetsText(inHand.map((reader) => this.handledOf(reader)))
+    const isStuck = inHand.length > 0 && inHand.every((reader) => tries.get(reader)! + 1 >= MAX_TRIES)
+    // In a `finally`, the failure hides the program's own error. So the count begins again, and the next run shows that error.
+    for (const reader of inHand) tries.set(reader, isStuck ? 0 : tries.get(reader)! + 1)
+    if (isStuck)
+      this.stuck = new Error(
+        `Group ${settings.groupId} makes no progress. ${MAX_TRIES} consumers in a row have left the same records uncommitted: ${places}. ${ADVICE_IF_STUCK}`,
+      )
+    else if (inHand.length > 0)
       warn(
-        `The last records that the application got are not committed yet: ${offsetsText(handled)}. ${fate} ${advice}`,
+        `The last records that the application got are not committed, so the group will read them again: ${places}. ${ADVICE}`,
       )
-    const { interruption } = progress
-    if (interruption !== undefined) tell(`The group will read them again, because ${interruption}.`)
-    if (progress.isExcused) return new Map()
-    const found = inHand.map((reader) => this.#noteAt(reader))
-    const tries = found.map((note) => triesIn(note) + 1)
-    const count = Math.min(...tries)
-    const stuck =
-      count < MAX_TRIES
-        ? undefined
-        : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${offsetsText(handled)}. ${ADVICE_IF_STUCK}`
-    // Earlier programs may have failed, so this one gets its chance. But a program that repeats the job may never end.
-    if (stuck !== undefined && found.some(isOwn)) {
-      this.stuck = new Error(stuck)
-      return new Map(inHand.map((reader) => [reader, '']))
-    }
-    if (interruption === undefined)
-      tell(
-        progress.unfinished > 0
-          ? 'The program has not finished them: it has left a loop early, a callback has not succeeded, or a record is unread. If it ends like this, the group will read them again.'
-          : 'The program has read them, so they are committed if it ends by itself with exit code 0, even after an error that it has caught. They are delivered again after a signal, an abort or process.exit(), or if the group has other members.',
-      )
-    const notes = tries.map(noteOf)
-    const positions = inHand.map(({ topic, partition, position, epoch }, index) => ({
-      topic,
-      partition,
-      offset: position,
-      leaderEpoch: epoch,
-      note: notes[index]!,
-    }))
-    // The entry must not keep the consumer's buffers alive.
-    const onWarning = settings.onWarning ?? cluster.settings.onWarning ?? warnByDefault
-    commitAtExit(
-      (this.#last = {
-        settings: cluster.settings,
-        groupId: settings.groupId!,
-        warn: onWarning,
-        progress,
-        stuck,
-        positions,
-      }),
-    )
-    return new Map(inHand.map((reader, index) => [reader, notes[index]!]))
+    return new Map(Array.from(tries, ([reader, count]) => [reader, noteOf(count)]))
   }
 
   /** The metadata that an earlier consumer has committed, unless this one has handled records since. */

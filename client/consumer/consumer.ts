@@ -32,8 +32,6 @@ import { Ownership, type RebalanceListeners, without } from './group/ownership.t
 import { HandlerLoop } from './handler-loop.ts'
 import { type ConsumerOptions, type ConsumerSettings, settingsOf } from './options.ts'
 import type { ConsumedRecord, Place } from './partition-reader.ts'
-import { observe, Progress } from './progress.ts'
-import { isCalledByStream, STREAM_READS_AHEAD } from './read-ahead.ts'
 import { placeOfBatch, Readers } from './readers.ts'
 import { Retries } from './retries.ts'
 import {
@@ -43,7 +41,6 @@ import {
   type RunOptions,
   runSettingsOf,
 } from './run-options.ts'
-import { watchSignals } from './signal-watch.ts'
 import { StartOffsets } from './start-offsets.ts'
 import { type TopicPattern, TopicWatch } from './topic-watch.ts'
 
@@ -60,14 +57,15 @@ export interface CloseOptions {
   /** Default: 30 s. */
   readonly timeoutMs?: number | undefined
   /**
-   * true: the records of the last poll are handled, so the auto commit covers them too. 'handled': the group reads them again. false:
-   * commit nothing more. By default, they are committed at exit if the program has gone through all of them, and ends by itself with
-   * exit code 0, without a signal or an abort. Relying on that default is deprecated.
+   * What the auto commit covers. By default, the group reads the records of the last poll again, and the consumer warns of that.
+   * 'handled': the same without the warning. true: those records are finished, and are committed too. false: nothing more is committed.
    */
   readonly commit?: boolean | 'handled' | undefined
 }
 
 const ONE_READER = 'Another poll of this consumer is under way, or a call of run. Wait for it first.'
+const WHO_COMMITS =
+  'In a group, poll and for await need the option autoCommit of the Consumer. Pass autoCommit: false, and call "await consumer.commit()" when the records are finished. Pass autoCommit: true only if each record is finished before you ask for more. run and runBatch need no option.'
 const CLUSTER_CLOSED = new KafkaError('NETWORK_EXCEPTION', 'Its Cluster was closed first.')
 const LISTENER_RULES: OptionRules<RebalanceListeners> = {
   owner: 'subscribe',
@@ -292,7 +290,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
       (retry ?? deadLetter ?? onFailure) === undefined
         ? undefined
         : new Retries(background, readers, { isClosing, isLost: () => this.#ownership.isLost }, settings)
-    this.#commits.beStrict()
+    this.#commits.serveHandler()
     readers.release()
     readers.isConcurrent = concurrency > 1
     // The only call of a plain `run` may commit its record from anywhere, also from a callback that has lost the async context.
@@ -330,30 +328,21 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
   /**
    * Waits for records. The records of earlier polls now count as handled. It returns none if the time is up, if the consumer is closed
    * meanwhile, or if a position has moved past offsets without records for the application, such as the marker of a transaction.
+   * In a group, it needs the option `autoCommit`.
    */
   async poll(options: PollOptions = {}): Promise<ConsumedRecord[]> {
     // People who know Java's consumer pass the timeout alone.
     const given: PollOptions = typeof options === 'number' ? { timeoutMs: options } : options
-    return this.#poll(given, (records) => {
-      if (this.#commits.mayCommitAtExit)
-        observe(records, (this.#commits.progress = new Progress(given.signal)))
-    })
-  }
-
-  async #poll(
-    options: PollOptions,
-    onRecords?: (records: ConsumedRecord[]) => void,
-  ): Promise<ConsumedRecord[]> {
-    const { timeoutMs = Infinity, signal, maxRecords = this.settings.maxPollRecords } = options
+    const { timeoutMs = Infinity, signal, maxRecords = this.settings.maxPollRecords } = given
     this.#needOpen()
     if (this.#isBusy()) throw new RangeError(ONE_READER)
+    if (this.settings.autoCommit === undefined) throw new RangeError(WHO_COMMITS)
     if (!(maxRecords >= 1)) throw new RangeError(`maxRecords is ${maxRecords}. It must be at least 1.`)
     const { pollBell } = this.#background
     const deadlineMs = performance.now() + timeoutMs
     this.#isPolling = true
-    if (this.#commits.mayCommitAtExit) watchSignals()
     // A loop that an abort has cut short may come here once more. It does not ask for more records.
-    if (!signal?.aborted || this.#commits.progress.unfinished === 0) this.#readers.release()
+    if (!signal?.aborted) this.#readers.release()
     try {
       if (performance.now() >= this.#turnEndsMs) {
         await nextTurn()
@@ -363,7 +352,6 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
         while (this.#closing === undefined && this.#ownership.hasChanges) await this.#ownership.runChanges()
         if (this.#closing !== undefined || signal?.aborted) return []
         const records = this.#take(maxRecords)
-        if (records?.length) onRecords?.(records)
         if (records !== undefined) return records
         const nowMs = performance.now()
         if (!(nowMs < deadlineMs)) return []
@@ -382,47 +370,27 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
    * `commit`, `seek` and `pause` inside the loop are exact. A record counts as handled when the loop asks for the next one.
    */
   records({ signal }: Pick<PollOptions, 'signal'> = {}): AsyncIterableIterator<ConsumedRecord> {
-    const progress = new Progress(signal)
-    progress.isOneByOne = true
     const isOver = (): boolean => this.#closing !== undefined || signal?.aborted === true
     const wait = async (): Promise<IteratorResult<ConsumedRecord>> => {
       while (!isOver()) {
-        const [value] = await this.#poll({ signal, maxRecords: 1 })
+        const [value] = await this.poll({ signal, maxRecords: 1 })
         if (value !== undefined) return { value, done: false }
       }
       return { value: undefined, done: true }
     }
     const iterator: AsyncIterableIterator<ConsumedRecord> = {
       next: () => {
-        if (!this.#isBusy()) {
-          this.#readers.release()
-          progress.unfinished = 0
-          this.#commits.progress = progress
-        }
+        if (!this.#isBusy()) this.#readers.release()
         const value = this.#needsPoll() || isOver() ? undefined : this.#readers.next()
         return value === undefined ? wait() : Promise.resolve({ value, done: false })
       },
-      // A `break` and an error look the same from here.
-      return: (value?: unknown) => {
-        progress.unfinished = 1
-        return Promise.resolve({ value, done: true })
-      },
-      [Symbol.asyncIterator]: () => {
-        this.#warnOfStream(iterator)
-        return iterator
-      },
+      [Symbol.asyncIterator]: () => iterator,
     }
     return iterator
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<ConsumedRecord> {
-    this.#warnOfStream(this)
     return this.records()
-  }
-
-  #warnOfStream(iterable: AsyncIterable<ConsumedRecord>): void {
-    if (this.#commits.isAutomatic && isCalledByStream(iterable[Symbol.asyncIterator]))
-      this.#background.warn(STREAM_READS_AHEAD)
   }
 
   /**
@@ -463,11 +431,11 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
   }
 
   /**
-   * Waits for the running handlers, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
+   * Waits for the running handlers, commits the handled records if the consumer commits by itself, and leaves the group. It rejects if the
    * commit fails. The cluster stays open. Inside the handler, it resolves at once, and `run` reports the outcome.
    */
   close({ timeoutMs = STOP_TIMEOUT_MS, commit }: CloseOptions = {}): Promise<void> {
-    if (commit === 'handled' || commit === false) this.#commits.beStrict()
+    if (commit === 'handled' || commit === false) this.#commits.expectsRepeats = true
     else if (commit && this.#loop === undefined) this.#readers.release()
     if (commit !== undefined && !commit) this.#commits.isAutomatic = false
     // A listener that `close` calls must see the consumer as closing.

@@ -30,8 +30,11 @@ export interface ConsumerSettings {
   /** A member that does not poll for this long leaves its group, and joins again at its next poll. */
   readonly maxPollIntervalMs: number
   readonly maxPollRecords: number
-  /** Commits the records that the application has handled: at intervals, before partitions are revoked, and in `close`. */
-  readonly autoCommit: boolean
+  /**
+   * Commits the records that the application has handled: at intervals, before partitions are revoked, and in `close`. `run` and
+   * `runBatch` do that by default. In a group, `poll` and `for await` have no default, because they cannot see when a record is finished.
+   */
+  readonly autoCommit?: boolean
   readonly autoCommitIntervalMs: number
   /** Where to start without a committed offset, or if the log lacks the position. With `none`, `poll` throws. */
   readonly autoOffsetReset: 'earliest' | 'latest' | 'none' | { readonly agoMs: number }
@@ -72,7 +75,6 @@ const DEFAULTS: ConsumerSettings = {
   heartbeatIntervalMs: 3000,
   maxPollIntervalMs: 300_000,
   maxPollRecords: 500,
-  autoCommit: true,
   autoCommitIntervalMs: 5000,
   autoOffsetReset: 'earliest',
   readCommitted: true,
@@ -169,7 +171,7 @@ export function settingsOf(options: ConsumerOptions, warn?: Warn): ConsumerSetti
     throw new RangeError(
       `The heartbeat interval, ${heartbeatIntervalMs} ms, must be shorter than the session timeout, ${sessionTimeoutMs} ms.`,
     )
-  return { ...settings, autoCommit: settings.autoCommit && groupId !== undefined }
+  return groupId === undefined ? { ...settings, autoCommit: false } : settings
 }
 
 /** Reads the settings of Java's consumer. Throws a ConfigError for a wrong value. */

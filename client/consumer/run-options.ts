@@ -53,7 +53,7 @@ export function runSettingsOf(
       {
         names: /^autocommit$/,
         write: 'it among the options of the Consumer',
-        harms: (value) => !value && autoCommit,
+        harms: (value) => !value && autoCommit !== false,
       },
       { names: /^partitionsconsumedconcurrently$/, write: 'concurrency' },
       { names: /^(maxrecords|maxwaitms|eachbatch)$/, write: 'runBatch(handler, { maxRecords, maxWaitMs })' },

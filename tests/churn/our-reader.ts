@@ -8,7 +8,7 @@ export function ourReader(kind: ConsumerOptions): StartReader {
   return async ({ bootstrap, topic, clientId = 'reader', heartbeatIntervalMs = 200, ...options }) => {
     const cluster = new Cluster({ bootstrap, clientId })
     const consumer = new Consumer(cluster, {
-      autoOffsetReset: 'earliest',
+      autoCommit: true,
       autoCommitIntervalMs: 500,
       heartbeatIntervalMs,
       ...options,

@@ -59,7 +59,7 @@ class World {
     this.name = `seed${seed}`
     this.#group = {
       ...GROUPS[seed % 3],
-      autoOffsetReset: 'earliest',
+      autoCommit: true,
       heartbeatIntervalMs: 50,
       sessionTimeoutMs: 2000,
       maxPollIntervalMs: 4000,

@@ -101,7 +101,7 @@ test('the loop skips nothing if a bulk insert fails and the program catches that
     exitCode: 0,
     stdout: '500 rows',
   })
-  expect(await listGroupOffsets(scene.cluster, `${name}archive`)).toMatchObject([{ offset: 0 }])
+  expect(await listGroupOffsets(scene.cluster, `${name}archive`)).toEqual([])
 })
 
 test('SIGTERM still ends a process that starts run again and again', async () => {

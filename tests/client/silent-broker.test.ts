@@ -29,7 +29,7 @@ test('calls go on when their first address, leader and coordinator is frozen, al
   const producer = new Producer(connect(used.cluster.address(frozen)))
   const consumer = new Consumer(connect(used.cluster.address(frozen)), {
     groupId: 'g',
-    autoOffsetReset: 'earliest',
+    autoCommit: true,
   })
   const byName = connect(`localhost:${port}`)
   try {

@@ -73,7 +73,7 @@ await describeWith(needed, 'engines in Java', ([ofFlink, [connector, mirror]]) =
     const consumer = new Consumer(from, {
       groupId,
       readCommitted,
-      autoOffsetReset: 'earliest',
+      autoCommit: true,
       metadataMaxAgeMs: 500,
     })
     const values: string[] = []

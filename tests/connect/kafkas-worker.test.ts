@@ -65,7 +65,7 @@ await describeWith(
       )
       const cluster = stack.adopt(new Cluster(options), (own) => own.close())
       const consumer = stack.adopt(
-        new Consumer(cluster, { groupId: 'reader', autoOffsetReset: 'earliest', metadataMaxAgeMs: 500 }),
+        new Consumer(cluster, { groupId: 'reader', autoCommit: true, metadataMaxAgeMs: 500 }),
         (own) => own.close(),
       )
       consumer.subscribe(/crm.shop.orders/)

@@ -20,7 +20,7 @@ export async function roundTrip(
   const cluster = new Cluster(await clusterOptionsOf(new ClientProperties(settings)))
   const topic = `library-${process.pid}`
   const producer = new Producer(cluster, options)
-  const consumer = new Consumer(cluster, { groupId: topic, autoOffsetReset: 'earliest' })
+  const consumer = new Consumer(cluster, { groupId: topic, autoCommit: true })
   try {
     await createTopics(cluster, [{ name: topic, partitions: 1 }])
     const sent: Delivery = await producer.send({ topic, value: 'from the library' })

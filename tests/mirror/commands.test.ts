@@ -77,7 +77,7 @@ test('cut-over names writers, readers and open transactions; afterwards the firs
   await source.write('busy', 'a')
   two.start()
   const open = await source.begin('till-7', 'orders', 'b')
-  const consumer = new Consumer(source.client, { groupId: 'packing', autoOffsetReset: 'earliest' })
+  const consumer = new Consumer(source.client, { groupId: 'packing', autoCommit: true })
   consumer.subscribe(['orders'])
   await consumer.poll()
   await two.copied('orders')

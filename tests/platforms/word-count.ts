@@ -26,11 +26,11 @@ const streams = new KafkaStreams(builder.build(), {
 })
 await streams.start()
 
-const consumer = new Consumer(cluster, { groupId: 'reader', autoOffsetReset: 'earliest' })
+const consumer = new Consumer(cluster, { groupId: 'reader', autoCommit: true })
 consumer.subscribe(['counts'])
 const counts: string[] = []
 for await (const { key, value } of consumer)
   if (counts.push(`${String(key)}=${String(value)}`) === CODECS.length) break
-await Promise.all([consumer.close(), streams.close()])
+await Promise.all([consumer.close({ commit: true }), streams.close()])
 cluster.close()
 console.log(counts.toSorted().join())

@@ -87,7 +87,7 @@ describe('kafka-consumer-groups', () => {
       const consumer = new Consumer(cluster, {
         groupId: groupProtocol,
         groupProtocol,
-        autoOffsetReset: 'earliest',
+        autoCommit: true,
       })
       try {
         consumer.subscribe(['mails'])

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs'
 
 import {
   Cluster,
-  type Consumer,
+  Consumer,
   type ConsumerOptions,
   createPartitions,
   Producer,
@@ -53,6 +53,15 @@ describe('close', () => {
     await expect(loop()).rejects.toBe(FAILURE)
     await consumer.close()
     expect(await committed(topic)).toBe(3)
+  })
+
+  test('commits no position of a consumer that has neither autoCommit nor a handler', async () => {
+    const topic = await scene.topic(numbers(10))
+    const consumer = new Consumer(scene.cluster, { groupId: topic })
+    consumer.assign([{ topic, partition: 0, offset: 'latest' }])
+    expect(await consumer.position({ topic, partition: 0 })).toBe(10)
+    await consumer.close()
+    expect(await committed(topic)).toBeUndefined()
   })
 
   test('does not take back what the application has committed', async () => {

@@ -8,14 +8,12 @@ const scene = new Scene()
 
 /** Each start is OFFSETS/EXIT CODE. */
 test.each([
-  ['poll break unsubscribe poll', '0,1/0 2,3/0 3,4/0 5,6/0', 'not committed yet'],
+  ['poll unsubscribe', '0,1/0 0,1/0', 'will read them again'],
+  ['poll poll idle poll', '0,1/0 0,1/0 /0 0,1/1', 'add "await consumer.commit()" after that work'],
+  ['poll poll poll+commit poll', '0,1/0 0,1/0 0,1/0 2,3/0', 'will read them again'],
   ['break break break', '0,1/0 1/0 1/1', 'makes no progress'],
-  ['throw exitCode strict poll', '0,1/1 0,1/3 0,1/0 0,1/0', 'not committed yet'],
-  ['exit exit exit idle exit', '0,1/0 0,1/0 0,1/1 /0 0,1/1', 'makes no progress'],
-  ['throw throw poll poll', '0,1/1 0,1/1 0,1/0 2,3/0', 'not committed yet'],
-  ['abort abort abort', '0,1/0 0,1/0 0,1/1', 'add "await consumer.commit()" after that work'],
-  ['abort abort abort+commit abort', '0,1/0 0,1/0 0,1/0 2,3/0', 'is deprecated'],
-  ['abort abort signal cancel', '0,1/0 0,1/0 0,1/0 0/0', 'is aborted'],
+  ['throw throw throw throw', '0,1/1 0,1/1 0,1/1 0,1/1', 'The work has failed.'],
+  ['strict strict strict poll', '0,1/0 0,1/0 0,1/0 0,1/0', 'will read them again'],
   ['thrice', '0,1,0,1,0,1/1', 'makes no progress'],
 ])(
   'jobs that end with records in hand: %s',

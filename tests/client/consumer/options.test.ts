@@ -22,7 +22,7 @@ test("Java's names become options, and absent ones leave the defaults", () => {
     autoOffsetReset: { agoMs: 90_061_500 },
     assignors: [roundRobinAssignor, cooperativeStickyAssignor],
   })
-  expect(settingsOf(options)).toMatchObject({ autoCommit: true, maxPollRecords: 500 })
+  expect(settingsOf(options)).toMatchObject({ maxPollRecords: 500 })
 })
 
 test.each([

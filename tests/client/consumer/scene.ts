@@ -91,6 +91,7 @@ export class Scene {
 
   consumer(options: ConsumerOptions = {}, cluster = this.cluster): Consumer {
     const consumer = new Consumer(cluster, {
+      autoCommit: true,
       heartbeatIntervalMs: 100,
       fetchMaxWaitMs: 100,
       onWarning: (message) => this.warnings.push(message),

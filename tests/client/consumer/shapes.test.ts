@@ -6,9 +6,9 @@ import { runShape, SHAPES } from './shapes.ts'
 const ROOT = path.resolve(import.meta.dirname, '../../..')
 const scene = new Scene()
 
-test.each(SHAPES)('$loop; $event: $today', async (shape) => {
+test.each(SHAPES)('$loop; autoCommit $autoCommit; $event: $outcome', async (shape) => {
   expect(await runShape(scene, shape, ROOT)).toEqual({
-    outcome: shape.today,
-    stderr: shape.warning === '' ? '' : expect.stringContaining(shape.warning),
+    outcome: shape.outcome,
+    stderr: shape.stderr === '' ? '' : expect.stringContaining(shape.stderr),
   })
 })

@@ -161,7 +161,7 @@ async function writeWithOurs(bootstrap: string, topic: string, value: string): P
 
 async function readWithOurs(bootstrap: string, topic: string, count: number): Promise<string[]> {
   const cluster = new Cluster({ bootstrap })
-  const consumer = new Consumer(cluster, { groupId: topic, autoOffsetReset: 'earliest', readCommitted: true })
+  const consumer = new Consumer(cluster, { groupId: topic, autoCommit: true, readCommitted: true })
   consumer.subscribe([topic])
   const values: string[] = []
   for await (const { value } of consumer) if (values.push(String(value)) === count) break

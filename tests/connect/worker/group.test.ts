@@ -91,7 +91,7 @@ test.each([
 
 test('a worker does not join a group of other members', async () => {
   await scene.produce('any', ['1'])
-  const consumer = new Consumer(scene.cluster, { groupId: 'taken', autoOffsetReset: 'earliest' })
+  const consumer = new Consumer(scene.cluster, { groupId: 'taken', autoCommit: true })
   scene.keep({ stop: () => consumer.close({ commit: false }) })
   consumer.subscribe('any')
   await consumer.poll()

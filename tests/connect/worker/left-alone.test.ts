@@ -106,6 +106,7 @@ test('a sink hears within its batch that another task has taken over', async () 
   expect(await isOwner()).toBe(true)
   const next = new Consumer(scene.cluster, {
     groupId,
+    autoCommit: false,
     groupInstanceId: (await describeGroup(scene.cluster, groupId)).members[0]!.instanceId!,
   })
   scene.keep({ stop: () => next.close({ commit: false }) })

@@ -139,7 +139,7 @@ describe('a secure cluster', () => {
     await send(shop, 'cards', 'secret')
     await expect(rejectOne(shop, 'cards')).rejects.toThrow('AUTHORIZATION_FAILED')
     expect(await rejectOne(mailer, 'cards')).toBe('secret')
-    const reader = new Consumer(admin, { groupId: 'letters', autoOffsetReset: 'earliest' })
+    const reader = new Consumer(admin, { groupId: 'letters', autoCommit: true })
     reader.subscribe('dlq.cards')
     expect((await reader.poll({ timeoutMs: 60_000 })).map(({ value }) => String(value))).toEqual(['secret'])
     await reader.commit()

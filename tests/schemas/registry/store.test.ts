@@ -186,7 +186,7 @@ test('it takes over the topic of another registry once that has stopped', async 
     ['{"keytype":"CONTEXT","tenant":"default","context":".a","magic":0}', {}],
     ['{"keytype":"SCHEMA","subject":":.a:s","version":1,"magic":1}', { id: 41, schema: '"int"' }],
   )
-  const other = new Consumer(admin, { groupId: 'schema-registry', autoOffsetReset: 'earliest' })
+  const other = new Consumer(admin, { groupId: 'schema-registry', autoCommit: true })
   other.subscribe([topic])
   await other.poll({ timeoutMs: 60_000 })
   const registry = await registryOn(topic)

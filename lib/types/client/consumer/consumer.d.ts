@@ -19,9 +19,8 @@ export interface CloseOptions {
     /** Default: 30 s. */
     readonly timeoutMs?: number | undefined;
     /**
-     * true: the records of the last poll are handled, so the auto commit covers them too. 'handled': the group reads them again. false:
-     * commit nothing more. By default, they are committed at exit if the program has gone through all of them, and ends by itself with
-     * exit code 0, without a signal or an abort. Relying on that default is deprecated.
+     * What the auto commit covers. By default, the group reads the records of the last poll again, and the consumer warns of that.
+     * 'handled': the same without the warning. true: those records are finished, and are committed too. false: nothing more is committed.
      */
     readonly commit?: boolean | 'handled' | undefined;
 }
@@ -84,6 +83,7 @@ export declare class Consumer implements AsyncIterable<ConsumedRecord> {
     /**
      * Waits for records. The records of earlier polls now count as handled. It returns none if the time is up, if the consumer is closed
      * meanwhile, or if a position has moved past offsets without records for the application, such as the marker of a transaction.
+     * In a group, it needs the option `autoCommit`.
      */
     poll(options?: PollOptions): Promise<ConsumedRecord[]>;
     /**
@@ -106,7 +106,7 @@ export declare class Consumer implements AsyncIterable<ConsumedRecord> {
     /** Joins a classic group again at the next poll, so that its assignor runs with new `userData`. */
     enforceRebalance(): void;
     /**
-     * Waits for the running handlers, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
+     * Waits for the running handlers, commits the handled records if the consumer commits by itself, and leaves the group. It rejects if the
      * commit fails. The cluster stays open. Inside the handler, it resolves at once, and `run` reports the outcome.
      */
     close({ timeoutMs, commit }?: CloseOptions): Promise<void>;

@@ -18,8 +18,11 @@ export interface ConsumerSettings {
     /** A member that does not poll for this long leaves its group, and joins again at its next poll. */
     readonly maxPollIntervalMs: number;
     readonly maxPollRecords: number;
-    /** Commits the records that the application has handled: at intervals, before partitions are revoked, and in `close`. */
-    readonly autoCommit: boolean;
+    /**
+     * Commits the records that the application has handled: at intervals, before partitions are revoked, and in `close`. `run` and
+     * `runBatch` do that by default. In a group, `poll` and `for await` have no default, because they cannot see when a record is finished.
+     */
+    readonly autoCommit?: boolean;
     readonly autoCommitIntervalMs: number;
     /** Where to start without a committed offset, or if the log lacks the position. With `none`, `poll` throws. */
     readonly autoOffsetReset: 'earliest' | 'latest' | 'none' | {
