@@ -3,7 +3,17 @@
  * prints a stack trace, unless BROKERKIT_STACK is set.
  */
 import { type ErrorName, KafkaError } from '../common/protocol/errors.ts'
+import type { Cluster } from '../client/cluster.ts'
 import { TlsError } from '../client/errors.ts'
+
+/**
+ * The exit code of a console consumer that an error has ended. Scripts for Kafka's tools end their consumers with `--timeout-ms`, so
+ * that is no failure if a broker has answered.
+ */
+export function consumerExitCode(error: unknown, { brokers }: Cluster, hasOwnOptions: boolean): number {
+  const isTimeout = error instanceof KafkaError && error.error === 'REQUEST_TIMED_OUT'
+  return isTimeout && brokers.length > 0 && !hasOwnOptions ? 0 : 1
+}
 
 /** The command line is wrong. The message is the first line on stderr, and `advice` the second. */
 export class UsageError extends Error {

@@ -40,7 +40,7 @@ const OPTIONS = {
   sync: { help: 'Wait for each record before reading the next line, and end at the first failure.' },
   'fail-on-error': {
     own: true,
-    help: 'Exit with 1 if a record was not delivered. Otherwise that only prints an error.',
+    help: 'Has no effect. The exit code is always 1 if a record was not delivered.',
   },
   'compression-codec': {
     value: 'CODEC',
@@ -116,13 +116,12 @@ export const tool = defineTool({
   summary: 'Writes each line of its input to a topic as a record.',
   examples: {
     '--bootstrap-server localhost:9092 --topic orders': 'Type records, and end with Ctrl+D',
-    '--bootstrap-server localhost:9092 --topic orders --fail-on-error < orders.txt': 'Write a file',
+    '--bootstrap-server localhost:9092 --topic orders < orders.txt': 'Write a file',
     '--bootstrap-server localhost:9092 --topic orders --reader-property parse.key=true --reader-property key.separator=:':
       'Read lines of the form key:value',
     '--bootstrap-server localhost:9092 --topic orders --schema order.avsc < orders.jsonl':
       'Write lines of JSON as Avro',
-    '--bootstrap-server localhost:9092 --topic orders --input json --fail-on-error < export.jsonl':
-      'Import an export',
+    '--bootstrap-server localhost:9092 --topic orders --input json < export.jsonl': 'Import an export',
   },
   options: OPTIONS,
   async run(given, terminal) {
@@ -155,11 +154,11 @@ export const tool = defineTool({
     })
     const writer = new LineWriter(producer, format, terminal)
     await writer.writeInput(given.has('sync'))
-    if ('gaps' in format && format.gaps > 0 && writer.failures === 0 && given.has('fail-on-error')) {
+    if ('gaps' in format && format.gaps > 0 && writer.failures === 0) {
       terminal.err('The export is incomplete. All its records were delivered.')
       return 1
     }
-    if (writer.failures === 0 || !given.has('fail-on-error')) return 0
+    if (writer.failures === 0) return 0
     terminal.err(
       `${writer.failures} of ${writer.lineNumber} records were not delivered to topic ${format.topic}.`,
     )

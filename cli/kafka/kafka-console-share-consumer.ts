@@ -5,10 +5,11 @@ import type { ClientProperties } from '../../client/properties.ts'
 import type { AcknowledgeType } from '../../client/share/fetcher.ts'
 import type { ShareConsumer } from '../../client/share/share-consumer.ts'
 import type { ShareRecord } from '../../client/share/acquired.ts'
-import { clientProperties, CONNECTION_OPTIONS, namesBrokers } from '../connect.ts'
+import type { Cluster } from '../../client/cluster.ts'
+import { clientProperties, connect, CONNECTION_OPTIONS, namesBrokers } from '../connect.ts'
 import { closeShareConsumer, openShareConsumer } from '../consume-shares.ts'
 import { agreedGroup, checkRenamed, consumerConfigOf, print, warnOfRenamed } from '../consume.ts'
-import { exceptionOf, UsageError } from '../failures.ts'
+import { consumerExitCode, exceptionOf, UsageError } from '../failures.ts'
 import type { Given, Option, OptionTable } from '../options.ts'
 import { REGISTRY_OPTION } from '../schema-tools.ts'
 import { defineTool, type Terminal } from '../tool.ts'
@@ -67,9 +68,10 @@ export const tool = defineTool({
     const plan = planOf(given, terminal)
     const properties = await propertiesOf(given, terminal, plan)
     const formatter = await formatterOf(given, terminal, properties)
-    const consumer = await openShareConsumer(given, terminal, properties, { acknowledgement: 'explicit' })
+    const cluster = await connect(given, terminal, properties)
+    const consumer = openShareConsumer(cluster, terminal, properties, { acknowledgement: 'explicit' })
     const printer = new Printer(consumer, formatter, plan, terminal)
-    const code = await printer.run()
+    const code = await printer.run(cluster)
     await closeShareConsumer(consumer, terminal)
     if (printer.isUnread) return code
     terminal.err(`Processed a total of ${printer.count} messages`)
@@ -88,7 +90,7 @@ interface Plan {
   readonly maxRecords: number
   readonly timeoutMs: number
   readonly rejectsErrors: boolean
-  /** No script for Kafka's tool has this command line, so a failure need not exit with 0. */
+  /** No script for Kafka's tool has this command line, so a timeout is a failure. */
   readonly hasOwnOptions: boolean
 }
 
@@ -146,8 +148,8 @@ class Printer {
     this.#stop = terminal.streams.stopSignal()
   }
 
-  /** Resolves with the exit code. Kafka's tool exits with 0 after an error of its consumer. */
-  async run(): Promise<number> {
+  /** Resolves with the exit code. */
+  async run(cluster: Cluster): Promise<number> {
     const { topic, maxRecords, timeoutMs, hasOwnOptions } = this.#plan
     try {
       this.#consumer.subscribe(topic)
@@ -168,7 +170,7 @@ class Printer {
         'ERROR',
         `Error processing message, terminating consumer process: ${exceptionOf(error)}`,
       )
-      return hasOwnOptions ? 1 : 0
+      return consumerExitCode(error, cluster, hasOwnOptions)
     }
   }
 

@@ -11,7 +11,7 @@ const ACTIONS = {
   delete: async () => (await import('./kafka-consumer-groups/delete.ts')).deleteGroups,
   'delete-offsets': async () => (await import('./kafka-consumer-groups/delete.ts')).deleteOffsets,
   'reset-offsets': async () => (await import('./kafka-consumer-groups/reset.ts')).resetOffsets,
-} satisfies Record<string, () => Promise<(session: Session) => Promise<void>>>
+} satisfies Record<string, () => Promise<(session: Session) => Promise<number | void>>>
 
 export const tool = defineTool({
   summary: 'Lists, describes and deletes consumer groups, and resets and deletes their offsets.',
@@ -32,7 +32,7 @@ export const tool = defineTool({
       if (json) terminal.json({ regex, problem: problem ?? null })
       else
         terminal.out(`The regular expression \`${regex}\` is ${problem ? `invalid: ${problem}` : 'valid'}.`)
-      return json && problem ? 1 : 0
+      return problem ? 1 : 0
     }
 
     const isStrict = json || given.has('total-lag')

@@ -27,6 +27,7 @@ export const tool = defineTool({
     const partitions = await readOffsets(given.required('offset-json-file'))
     if (!json) terminal.out('Executing records delete operation')
     const results = await deleteRecords(cluster, inPartitionHashOrder(partitions))
+    const code = results.some(({ error }) => error) ? 1 : 0
     if (json) {
       const entries = results.map((result) => ({
         topic: result.topic,
@@ -35,7 +36,7 @@ export const tool = defineTool({
         error: result.error ? messageOf(result.error) : null,
       }))
       terminal.json(entries)
-      return results.some(({ error }) => error) ? 1 : 0
+      return code
     }
     terminal.out('Records delete operation completed:')
     for (const result of results) {
@@ -49,7 +50,7 @@ export const tool = defineTool({
           `The records of ${partitionName(result)} may still be there: ${messageOf(result.error)}`,
         )
     }
-    return 0
+    return code
   },
   report: (error, terminal) => terminal.err(messageWithAdvice(error)),
 })

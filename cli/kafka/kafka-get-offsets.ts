@@ -75,7 +75,7 @@ export const tool = defineTool({
       )
     if (json) terminal.json(found.map(({ topic, partition, offset }) => ({ topic, partition, offset })))
     else for (const { topic, partition, offset } of found) terminal.out(`${topic}:${partition}:${offset}`)
-    return json && failed.length > 0 ? 1 : 0
+    return failed.length > 0 ? 1 : 0
   },
   report: (error, terminal) => terminal.err(`Error occurred: ${messageOf(error)}`),
 })

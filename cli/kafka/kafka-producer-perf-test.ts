@@ -97,11 +97,14 @@ export const tool = defineTool({
     })
 
     const metrics = given.has('print-metrics') ? metricsOf(producer, Date.now() - startMs) : undefined
-    if (isJson)
-      return terminal.json({ ...all, failedRecords: producer.metrics.failedRecords, steadyState, metrics })
-    say(summaryLine(all, 'records'))
-    if (steadyState !== undefined) say(summaryLine(steadyState, 'steady state records'))
-    if (metrics !== undefined) say(metricsTable('producer-metrics', properties.text('client.id')!, metrics))
+    const { failedRecords } = producer.metrics
+    if (isJson) terminal.json({ ...all, failedRecords, steadyState, metrics })
+    else {
+      say(summaryLine(all, 'records'))
+      if (steadyState !== undefined) say(summaryLine(steadyState, 'steady state records'))
+      if (metrics !== undefined) say(metricsTable('producer-metrics', properties.text('client.id')!, metrics))
+    }
+    return failedRecords > 0 ? 1 : 0
   },
 })
 

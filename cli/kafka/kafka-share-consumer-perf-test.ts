@@ -1,6 +1,6 @@
 /** kafka-share-consumer-perf-test: measures how fast the members of a share group read and accept. */
 import type { ShareConsumer } from '../../client/share/share-consumer.ts'
-import { clientProperties, CONNECTION_OPTIONS, wantsJson } from '../connect.ts'
+import { clientProperties, connect, CONNECTION_OPTIONS, wantsJson } from '../connect.ts'
 import { closeShareConsumer, openShareConsumer } from '../consume-shares.ts'
 import { consumerConfigOf } from '../consume.ts'
 import { messageOf } from '../failures.ts'
@@ -130,7 +130,9 @@ async function membersOf(given: Given<keyof typeof OPTIONS>, terminal: Terminal)
     const properties = await clientProperties(given, terminal, {
       overrides: [...overrides, ['client.id', clientId]],
     })
-    const consumer = await openShareConsumer(given, terminal, properties, { acknowledgement: 'implicit' })
+    const consumer = openShareConsumer(await connect(given, terminal, properties), terminal, properties, {
+      acknowledgement: 'implicit',
+    })
     members.push({ clientId, consumer, tally: { timeMs: 0, records: 0, bytes: 0 } })
   }
   return members

@@ -73,6 +73,7 @@ export const tool = defineTool({
     const say = (name: string, fields?: object): void => terminal.out(event(name, fields))
     signal.addEventListener('abort', () => say('shutdown_requested'))
     say('startup_complete')
+    let code = 0
     try {
       consumer.subscribe(topic, {
         onAssigned: (partitions) => say('partitions_assigned', { partitions }),
@@ -87,6 +88,7 @@ export const tool = defineTool({
         if (records.length > 0) await account(consumer, records, given.has('verbose'), terminal)
       }
     } catch (error) {
+      code = 1
       terminal.log(
         'ERROR',
         `Error during processing, terminating consumer process: ${pollExceptionOf(error)}`,
@@ -96,6 +98,7 @@ export const tool = defineTool({
     say('shutdown_complete')
     // Kafka's tool says this whenever its process ends.
     if (!signal.aborted) say('shutdown_requested')
+    return code
   },
 })
 

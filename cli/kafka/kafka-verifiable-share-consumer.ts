@@ -54,7 +54,8 @@ export const tool = defineTool({
     const say = (name: string, fields?: object): void => terminal.out(event(name, fields))
     /** The records to accept, without those whose acknowledgements are under way. */
     let left = maxRecords < 0 ? Infinity : maxRecords
-    const consumer = await openShareConsumer(given, terminal, properties, {
+    const cluster = await connect(given, terminal, properties)
+    const consumer = openShareConsumer(cluster, terminal, properties, {
       acknowledgement: 'implicit',
       onAcknowledged({ offsets, error, ...partition }) {
         if (error !== undefined) left += offsets.length
@@ -68,10 +69,10 @@ export const tool = defineTool({
     })
     const signal = terminal.streams.stopSignal()
     say('startup_complete')
+    let code = 0
     try {
       if (reset) {
         const changes = [{ name: 'share.auto.offset.reset', operation: 'set', value: reset }] as const
-        const cluster = await connect(given, terminal, properties)
         allChecked(await alterConfigs(cluster, [{ type: 'group', name: groupId, changes }]))
         say('offset_reset_strategy_set', { offsetResetStrategy: reset })
       }
@@ -84,6 +85,7 @@ export const tool = defineTool({
         if (mode === 'sync' || left <= 0) await consumer.commit().catch(() => {})
       }
     } catch (error) {
+      code = 1
       terminal.log(
         'ERROR',
         `Error during processing, terminating share consumer process: ${exceptionOf(error)}`,
@@ -91,6 +93,7 @@ export const tool = defineTool({
     }
     await closeShareConsumer(consumer, terminal)
     say('shutdown_complete')
+    return code
   },
 })
 

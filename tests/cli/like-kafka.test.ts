@@ -1,6 +1,6 @@
 /** Our tools answer the command lines of scripts/ as Apache Kafka's tools did (recorded/). This needs no JVM. */
 import { loadScript, ours, Play, readRecording, SCRIPT_NAMES, startOurServers } from './harness/play.ts'
-import type { Answer } from './harness/script.ts'
+import { type Answer, withOurCode } from './harness/script.ts'
 
 const scripts = await Promise.all(SCRIPT_NAMES.map(async (name) => [name, await loadScript(name)] as const))
 
@@ -21,7 +21,7 @@ describe.each(scripts)('%s', (name, script) => {
     '%s',
     async (line, one, index) => {
       const found = { line, ...(await play.answer(one, ours)) }
-      const expected = recorded[index]!
+      const expected = withOurCode(recorded[index]!)
       const different = Object.keys(one.differs ?? {}) as (keyof Answer)[]
       for (const part of different) expect(found[part]).not.toEqual(expected[part])
       expect({ ...found, ...Object.fromEntries(different.map((part) => [part, expected[part]])) }).toEqual(

@@ -18,7 +18,7 @@ import {
   type Servers,
   startOurServers,
 } from './harness/play.ts'
-import type { Answer, Script } from './harness/script.ts'
+import { type Answer, type Script, withOurCode } from './harness/script.ts'
 
 const program = new Command('npm run cli-golden --')
   .description("Records what Apache Kafka's tools answer. Only lines without a recorded answer start a JVM.")
@@ -71,7 +71,8 @@ async function compareOnKafka(name: string, script: Script): Promise<void> {
   const found = await play(script, await startTheirServers(script), () => ours)
   for (const [index, { line, differs = {} }] of script.cases.entries())
     for (const part of ['stdout', 'stderr', 'code', 'effect'] as const) {
-      if (part in differs || isDeepStrictEqual(found[index]![part], expected[index]![part])) continue
+      if (part in differs || isDeepStrictEqual(found[index]![part], withOurCode(expected[index]!)[part]))
+        continue
       console.log(line, { part, kafka: expected[index]![part], ours: found[index]![part] })
       process.exitCode = 1
     }

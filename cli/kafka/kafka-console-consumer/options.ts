@@ -118,7 +118,7 @@ export interface Plan {
   readonly timeoutMs: number
   readonly grep: string | undefined
   readonly skipsErrors: boolean
-  /** No script for Kafka's tool has this command line, so a failure need not exit with 0. */
+  /** No script for Kafka's tool has this command line, so a timeout is a failure. */
   readonly hasOwnOptions: boolean
 }
 

@@ -8,7 +8,7 @@ import type { Consumer } from '../../../client/consumer/consumer.ts'
 import { topicError } from '../../../client/consumer/topic-watch.ts'
 import { errorOf } from '../../../client/errors.ts'
 import { pollExceptionOf, print } from '../../consume.ts'
-import { exceptionOf } from '../../failures.ts'
+import { consumerExitCode, exceptionOf } from '../../failures.ts'
 import { textFinder } from '../../patterns.ts'
 import type { Terminal } from '../../tool.ts'
 import type { Formatter } from './formatters.ts'
@@ -41,7 +41,7 @@ export class Printer {
     this.#stop = terminal.streams.stopSignal()
   }
 
-  /** Resolves with the exit code. Kafka's tool exits with 0 after an error of its consumer. */
+  /** Resolves with the exit code. */
   async run(cluster: Cluster): Promise<number> {
     const { grep, hasOwnOptions } = this.#plan
     if (grep !== undefined) {
@@ -70,7 +70,7 @@ export class Printer {
         'ERROR',
         `Error processing message, terminating consumer process: ${pollExceptionOf(error)}`,
       )
-      return hasOwnOptions ? 1 : 0
+      return consumerExitCode(error, cluster, hasOwnOptions)
     }
   }
 

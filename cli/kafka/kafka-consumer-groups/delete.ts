@@ -38,7 +38,13 @@ export async function deleteGroups(
   if (deleted !== '') terminal.out(`\nThese ${kind} groups were deleted successfully: ${deleted}`)
 }
 
-export async function deleteOffsets({ given, terminal, cluster, json, complain }: Session): Promise<void> {
+export async function deleteOffsets({
+  given,
+  terminal,
+  cluster,
+  json,
+  complain,
+}: Session): Promise<number | void> {
   const groupId = given.required('group')
   const named = topicsOf(given)
   const { topics } = await cluster.metadata(named.wholeTopics)
@@ -78,6 +84,7 @@ export async function deleteOffsets({ given, terminal, cluster, json, complain }
     },
   ]
   terminal.out(`\n${tableLines(columns, rows).join('\n')}`)
+  if (missing.length > 0) return 1
 }
 
 export function withErrorText(result: { readonly error?: Error | undefined }): object {

@@ -25,13 +25,13 @@ export interface Session<Line extends Given = Options> {
   readonly terminal: Terminal
   readonly cluster: Cluster
   readonly json: boolean
-  /** Prints a problem after which the tool goes on. */
+  /** Prints a problem. The tool goes on, and exits with 1. */
   readonly complain: (problem: string) => void
 }
 
 /**
- * Runs an action, and resolves with the exit code. Kafka's tools print errors on stdout and exit with 0. With `isStrict`, which is for
- * options of ours, they go to stderr, and the code is 1.
+ * Runs an action, and resolves with the exit code. Kafka's tools print errors on stdout. With `isStrict`, which is for options of ours,
+ * they go to stderr.
  */
 export async function inSession<Line extends Given>(
   given: Line,
@@ -41,8 +41,8 @@ export async function inSession<Line extends Given>(
 ): Promise<number> {
   let code = 0
   const complain = (problem: string): void => {
-    if (!isStrict) return terminal.out(`\nError: ${problem}`)
-    terminal.err(`Error: ${problem}`)
+    if (isStrict) terminal.err(`Error: ${problem}`)
+    else terminal.out(`\nError: ${problem}`)
     code = 1
   }
   try {

@@ -36,7 +36,7 @@ export async function deleteOffsets({
   cluster,
   json,
   complain,
-}: ShareSession): Promise<void> {
+}: ShareSession): Promise<number | void> {
   const topics = [...new Set(given.all('topic'))]
   const answer = await deleteShareGroupOffsets(cluster, given.required('group'), topics).catch(asKafkaError)
   const rows = answer instanceof KafkaError ? topics.map((topic) => ({ topic, error: answer })) : answer
@@ -49,6 +49,7 @@ export async function deleteOffsets({
     { title: 'STATUS', cell: ({ error }) => (error ? `Error: ${messageOf(error)}` : 'Successful') },
   ]
   terminal.out(`\n${tableLines(columns, rows).join('\n')}`)
+  if (rows.some(({ error }) => error)) return 1
 }
 
 export async function resetOffsets(session: ShareSession): Promise<number | void> {

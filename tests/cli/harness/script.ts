@@ -54,3 +54,12 @@ export interface Answer {
   /** What changed in the cluster: topics, settings, offsets, groups, ACLs, quotas and users. */
   readonly effect: readonly string[]
 }
+
+const FAILURE_ON_STDOUT = /\bError: |\terror: | is invalid: /
+const FAILURE_ON_STDERR = /\.(RecordTooLarge|InvalidTopic|GroupIdNotFound|NoOffsetForPartition)Exception/
+
+/** Kafka's tools exit with 0 after many failures. Ours exit with 1. */
+export function withOurCode<Found extends Answer>(ofKafka: Found): Found {
+  const hasFailed = FAILURE_ON_STDOUT.test(ofKafka.stdout) || FAILURE_ON_STDERR.test(ofKafka.stderr)
+  return hasFailed ? { ...ofKafka, code: ofKafka.code || 1 } : ofKafka
+}

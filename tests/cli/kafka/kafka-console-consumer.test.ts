@@ -9,6 +9,7 @@ import { encodeBatch } from '../../../common/protocol/record-codec.ts'
 import { parseTime } from '../../../cli/kafka/kafka-console-consumer/times.ts'
 import { runTool } from '../../../cli/run.ts'
 import { Scene } from '../../client/consumer/scene.ts'
+import { freePorts } from '../../support/free-ports.ts'
 import { batchOfTexts } from '../../support/records.ts'
 import { TransactionalProducer } from '../../support/transactional-producer.ts'
 import { waitUntil } from '../../support/wait-until.ts'
@@ -32,6 +33,13 @@ async function lines(args: string): Promise<string[]> {
 async function committed(groupId: string, topic: string): Promise<number | undefined> {
   return (await scene.consumer({ groupId }).committed([{ topic, partition: 0 }]))[0]?.offset
 }
+
+test('--timeout-ms ends with the exit code 0 only if a broker has answered', async () => {
+  const options = `--topic ${await scene.topic([])} --timeout-ms`
+  expect((await run(`${options} 1000`)).code).toBe(0)
+  const nobody = `127.0.0.1:${await freePorts(1)}`
+  expect((await runOurs(`kafka-console-consumer --bootstrap-server ${nobody} ${options} 100`)).code).toBe(1)
+})
 
 describe('our own options', () => {
   test('--exit-at-end reads what exists, also of empty partitions and for a group', async () => {

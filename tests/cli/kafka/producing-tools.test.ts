@@ -92,9 +92,7 @@ describe('kafka-console-producer', () => {
         .sort()
     const exported = await linesOf('exported')
     const stdin = Buffer.from(`\uFEFF${exported.join('\r\n')}\r\n\r\n`)
-    expect(
-      (await produce('--topic imported --input json --keep-partitions --fail-on-error', { stdin })).code,
-    ).toBe(0)
+    expect((await produce('--topic imported --input json --keep-partitions', { stdin })).code).toBe(0)
     expect(await linesOf('imported')).toEqual(exported.map((line) => line.replace('exported', 'imported')))
     expect(exported).toHaveLength(3)
   })
@@ -145,10 +143,10 @@ describe('kafka-console-producer', () => {
     expect(String(format.recordOf(Buffer.from(`{"valueSchemaId":1,"value":${value}}`), 1)!.value)).toBe(value)
   })
 
-  test('reports a line without an end in sight, goes on, and exits with 1 for --fail-on-error', async () => {
+  test('reports a line without an end in sight, goes on, and exits with 1', async () => {
     const filler = Buffer.alloc(1024 * 1024, 'x')
     const stdin = Readable.from([Buffer.from('a\n'), ...Array<Buffer>(1024).fill(filler), Buffer.from('\nb')])
-    const { code, stderr } = await produce('--topic long --fail-on-error', { stdin })
+    const { code, stderr } = await produce('--topic long', { stdin })
     expect(stderr).toMatch('RecordTooLargeException: Line 2 has 1073741824 bytes')
     expect(stderr).toMatch('1 of 3 records were not delivered to topic long.')
     expect([code, await valuesOf(cluster, 'long')]).toEqual([1, ['a', 'b']])

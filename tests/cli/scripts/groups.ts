@@ -91,7 +91,7 @@ export const script: Script = {
     { line: `${reset} --topic orders:0 --to-datetime 2020-01-01T00:02:00 --dry-run` },
     {
       line: `${reset} --topic orders:0,1 --by-duration P36500DT1H --dry-run`,
-      differs: { stdout: BEFORE_1970, stderr: BEFORE_1970 },
+      differs: { stdout: BEFORE_1970, stderr: BEFORE_1970, code: BEFORE_1970 },
     },
     { line: `${reset} --topic orders:0 --by-duration PT1H30M --dry-run` },
     { line: `${reset} --topic orders --by-duration 1h --dry-run` },
