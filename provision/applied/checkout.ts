@@ -5,7 +5,7 @@
  * The first two are noted in .brokerkit/NAME/seen.json. People copy that folder and switch branches, so the notes count only for
  * the file that they were made with, and for commits that follow from the one of that time.
  */
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 
@@ -15,6 +15,7 @@ import { clusterFolder } from '../cluster-file/inventory.ts'
 import { isUncommitted, placeOf, Repository, type Commit } from '../cluster-file/git.ts'
 import type { AppliedRun } from './record.ts'
 import { valuesOf, type Values } from './values.ts'
+import { hideFromGit } from '../operator/gitignore.ts'
 
 const MOST_NOTES = 1_000
 
@@ -71,7 +72,7 @@ export class Checkout {
     }
     const folder = path.dirname(this.#notesFile)
     await mkdir(folder, { recursive: true, mode: 0o700 })
-      .then(() => writeFile(path.join(folder, '.gitignore'), '*\n'))
+      .then(() => hideFromGit(folder))
       .then(() => replaceFile(this.#notesFile, JSON.stringify(notes)))
       .catch(() => {})
   }

@@ -11,7 +11,7 @@
  * of the first one.
  */
 import { createHmac, createPrivateKey, X509Certificate } from 'node:crypto'
-import { chmod, mkdir, readFile, stat, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 
 import { replaceFile } from '../../common/runtime/replace-file.ts'
@@ -22,6 +22,7 @@ import { assertShareable } from '../secrets/guard.ts'
 import { hasSecretsFile, secretsFileOf } from '../secrets/secrets-file.ts'
 import { issueLeaf, makeAuthority, type KeyAndCertificate } from './x509.ts'
 import { isVouchedFor } from './host-certificates.ts'
+import { hideFromGit } from '../operator/gitignore.ts'
 
 const DAY_MS = 24 * 3_600_000
 /** Certificates are valid from an hour ago, because the clocks of hosts may be behind. */
@@ -230,7 +231,7 @@ async function write(file: string, text: string): Promise<void> {
   const folder = path.dirname(file)
   await mkdir(folder, { recursive: true, mode: 0o700 })
   await chmod(folder, 0o700)
-  await writeFile(path.join(folder, '.gitignore'), '*\n')
+  await hideFromGit(folder)
   await replaceFile(file, text, { mode: 0o600 })
 }
 

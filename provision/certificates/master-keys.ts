@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 
 import { refuseTwinOnDisk, twinOnDisk, twinText } from '../../common/runtime/letter-case.ts'
@@ -28,6 +28,7 @@ import { masterKeysIn } from '../cluster-file/security.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { assertShareable } from '../secrets/guard.ts'
 import { mergedKey, type KeyPlaces } from './merged-key.ts'
+import { hideFromGit } from '../operator/gitignore.ts'
 
 /** One master key with its versions. The first version wraps, and all of them unwrap. */
 export class KeptKey {
@@ -204,7 +205,7 @@ async function write(file: string, text: string): Promise<void> {
   const folder = path.dirname(file)
   try {
     await mkdir(folder, { recursive: true, mode: 0o700 })
-    await writeFile(path.join(folder, '.gitignore'), '*\n')
+    await hideFromGit(folder)
     // Nothing waits between the check and the write, because several new keys may be saved at once.
     refuseTwinOnDisk(file)
     replaceFileSync(file, text, { mode: 0o600 })

@@ -3,7 +3,7 @@
  * There they lie beside cluster.yaml, in .brokerkit/backups/<cluster>. Each host and the control machine keep the same
  * number of backups.
  */
-import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 
@@ -23,6 +23,7 @@ import type { TakenBackup } from '../on-host/take-backup.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Node } from '../hosts/node.ts'
+import { hideFromGit } from '../operator/gitignore.ts'
 
 export interface Backup extends TakenBackup {
   readonly node: number
@@ -124,7 +125,7 @@ export async function keepHere(
   const { text } = await fetchSnapshot(node, file)
   const folder = backupsFolder(target)
   await mkdir(folder, { recursive: true, mode: 0o700 })
-  await writeFile(path.join(folder, '.gitignore'), '*\n')
+  await hideFromGit(folder)
   const name = path.posix.basename(file)
   const kept = path.join(folder, name)
   await replaceFile(kept, text, { mode: 0o600 })

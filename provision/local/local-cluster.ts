@@ -2,6 +2,7 @@
  * The folder of a cluster on this machine, and its marker file. Layout:
  *
  *   cluster.json              the marker: what this folder is, the brokers and their ports, where they listen for others
+ *   .gitignore                keeps the records and passwords out of the user's repository
  *   metadata.db*              the cluster's metadata, one file shared by the brokers
  *   users.yaml                only if the cluster is secure or has queues
  *   certificates/             only if the cluster is secure
@@ -29,6 +30,7 @@ import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { BROKERS, CLIENTS, type SecurityFiles } from '../plan/security.ts'
 import { bucketProblems, type BucketSettings } from '../cluster-file/bucket.ts'
+import { hideFromGit } from '../operator/gitignore.ts'
 
 export const CLUSTER_NAME = 'local'
 export const BROKER_COUNT = 3
@@ -242,6 +244,7 @@ export class LocalCluster {
     const { brokers, others, security, bucket } = this
     const content = { format: FORMAT, name: CLUSTER_NAME, brokers, others, security, bucket }
     await replaceFile(this.markerFile, `${JSON.stringify(content, undefined, 2)}\n`)
+    await hideFromGit(this.folder)
   }
 }
 

@@ -33,6 +33,7 @@ import type { UsersResult } from './users-local.ts'
 import type { BucketSettings } from '../cluster-file/bucket.ts'
 import { ensureCompanions, planCompanions } from './companions-local.ts'
 import { registryPortHere } from './registry-local.ts'
+import { hideFromGit } from '../operator/gitignore.ts'
 
 export interface ProvisionLocalOptions {
   readonly folder: string
@@ -81,7 +82,9 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
     await backup?.checkBucketHere(existing, cluster, options.progress)
     const changes = existing === undefined ? [`made ${cluster.folder}`] : []
     if (switches) await stopAll(cluster, options.progress)
-    if (!isDeepStrictEqual(existing, cluster)) await writing(cluster, () => cluster.save())
+    await writing(cluster, () =>
+      isDeepStrictEqual(existing, cluster) ? hideFromGit(cluster.folder) : cluster.save(),
+    )
     if (await backup?.ensureRecipients(cluster, options.progress))
       changes.push(`wrote ${cluster.recipientsFile}`)
     for (const file of await secretsDue(cluster)) {

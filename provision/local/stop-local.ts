@@ -17,6 +17,7 @@ import type { LocalCluster } from './local-cluster.ts'
 import { COMPANIONS } from '../cluster-file/companions/list.ts'
 import { withoutMirror } from '../cluster-file/edit.ts'
 import { stopCompanions } from './companions-local.ts'
+import { GITIGNORE } from '../operator/gitignore.ts'
 
 /** A broker ends within 10 s after SIGTERM. */
 export const STOP_TIMEOUT_MS = 15_000
@@ -141,7 +142,7 @@ async function deleteOwn(cluster: LocalCluster, keepsKeys: boolean): Promise<str
     ...(wasSecure ? [cluster.certificatesFolder] : []),
     ...(wasSecure || cluster.usersText.startsWith(USERS_FILE_TITLE) ? [cluster.usersFile] : []),
   ].map((file) => path.basename(file))
-  const hasOwnKeys = existsSync(path.join(cluster.folder, MASTER_KEYS_FOLDER, '.gitignore'))
+  const hasOwnKeys = existsSync(path.join(cluster.folder, MASTER_KEYS_FOLDER, GITIGNORE))
   if (hasOwnKeys && !keepsKeys) own.push(MASTER_KEYS_FOLDER)
   const metadata = path.basename(cluster.metadataFile)
   const marker = path.basename(cluster.markerFile)
@@ -152,8 +153,10 @@ async function deleteOwn(cluster: LocalCluster, keepsKeys: boolean): Promise<str
     await rm(path.join(cluster.folder, name), { recursive: true, force: true })
   }
   await rm(cluster.markerFile, { force: true })
-  const left = entries.filter((name) => !isOwn(name) && name !== marker)
-  if (left.length === 0) await rmdir(cluster.folder)
+  const left = entries.filter((name) => !isOwn(name) && ![marker, GITIGNORE].includes(name))
+  if (left.length > 0) return left
+  await rm(path.join(cluster.folder, GITIGNORE), { force: true })
+  await rmdir(cluster.folder)
   return left
 }
 

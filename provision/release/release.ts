@@ -19,7 +19,7 @@
  * refuses an archive whose files do not match the id (commands/release.ts).
  */
 import { createHash } from 'node:crypto'
-import { mkdir, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { writeArchive, type ArchiveEntry } from './archive.ts'
 import { FileDigests, type Digest } from './file-digests.ts'
@@ -34,6 +34,7 @@ import { COMPANION_NAMES } from '../cluster-file/companions/list.ts'
 import { CHECK_PROGRAM } from '../commands/host-layout.ts'
 import { unitTemplate } from './unit-templates.ts'
 import { releaseDateIn } from './changelog.ts'
+import { hideFromGit } from '../operator/gitignore.ts'
 
 export interface Release {
   readonly id: string
@@ -141,7 +142,7 @@ async function identified(options: ReleaseOptions): Promise<{
   const { architecture, cache } = options
   await mkdir(path.join(cache, 'releases'), { recursive: true })
   // The folder may be in the user's repository, and an archive has tens of megabytes.
-  await writeFile(path.join(cache, '.gitignore'), '*\n')
+  await hideFromGit(cache)
   const digests = await FileDigests.open(path.join(cache, `digests-${architecture}.json`))
   const contents = await contentsOf(options)
   const found = await digestsOf(contents, digests)

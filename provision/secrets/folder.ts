@@ -1,6 +1,6 @@
 /** Reads and writes the secrets in a cluster's folder, .brokerkit/CLUSTER. Commands use these files, never the secrets file. */
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, writeFile } from 'node:fs/promises'
+import { mkdir, readdir } from 'node:fs/promises'
 import path from 'node:path'
 
 import { refuseTwinOnDisk } from '../../common/runtime/letter-case.ts'
@@ -10,6 +10,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { FOLDERS, kindOf } from './kinds.ts'
 import { parseLabel, type Label } from './label.ts'
 import { secretOf, type Secret, type Secrets } from './merge.ts'
+import { hideFromGit } from '../operator/gitignore.ts'
 
 /** Has the label of the secrets file as it was after the last sync. It shows which secrets were changed here since. */
 export const SYNCED = 'secrets-synced.json'
@@ -45,7 +46,7 @@ export async function putIntoFolder(folder: string, name: string, text: string):
   const file = path.join(folder, name)
   try {
     await mkdir(path.dirname(file), { recursive: true, mode: 0o700 })
-    await writeFile(path.join(folder, '.gitignore'), '*\n')
+    await hideFromGit(folder)
     refuseTwinOnDisk(file)
     await replaceFile(file, text, { mode: 0o600 })
   } catch (error) {

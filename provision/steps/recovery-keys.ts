@@ -12,6 +12,7 @@ import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { clusterFolder } from '../cluster-file/inventory.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { assertShareable } from '../secrets/guard.ts'
+import { hideFromGit } from '../operator/gitignore.ts'
 
 export class RecoveryKeys {
   readonly folder: string
@@ -44,7 +45,7 @@ export class RecoveryKeys {
     try {
       await mkdir(this.folder, { recursive: true, mode: 0o700 })
       await chmod(this.folder, 0o700)
-      await writeFile(path.join(this.folder, '.gitignore'), '*\n')
+      await hideFromGit(this.folder)
       await writeFile(this.fileOf(uuid), key, { flag: 'wx', mode: 0o600, flush: true })
       // Each folder below the one with cluster.yaml may be new.
       for (const up of ['.', '..', '../..', '../../..']) await syncFolder(path.join(this.folder, up))

@@ -11,6 +11,7 @@ import { execa } from 'execa'
 
 import { identify } from '../../../common/runtime/process-identity.ts'
 import { freePorts } from '../../support/free-ports.ts'
+import { git } from '../../support/git.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { WireClient } from '../../support/wire-client.ts'
@@ -136,6 +137,17 @@ describe('a cluster on this machine', () => {
     await client.close()
     expect((await run()).exitCode).toBe(0)
     expect((await run('doctor')).stdout).toMatch(/node 3 keeps unused logs of 1 topic: gone[^]*find .*-stray/)
+  })
+
+  test('stays out of a repository around it, also if an earlier run has made the folder', async () => {
+    const { folder, run } = await cluster
+    const untracked = () => git(path.dirname(folder), 'status', '--porcelain', '--', folder)
+    git(path.dirname(folder), 'init')
+    expect(untracked()).toBe('')
+    rmSync(path.join(folder, '.gitignore'))
+    expect(untracked()).not.toBe('')
+    await run('apply')
+    expect(untracked()).toBe('')
   })
 
   test('is destroyed only with --yes, and files of others stay', async () => {
