@@ -1,7 +1,7 @@
 /** Chooses the listener and the login of a user, and returns the settings for a client. */
 import { certificatesIn, keyIn } from '../../common/runtime/pem.ts'
 import { extraPortsOf } from '../cluster-file/processes.ts'
-import type { UserSettings } from '../cluster-file/security.ts'
+import type { UserSettings, UsersFile } from '../cluster-file/security.ts'
 import { quote } from '../commands/shell.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { processesOf } from '../plan/plan.ts'
@@ -109,10 +109,16 @@ export async function connect(
       ...topicsOf(who.user),
       group,
       isOnlyGroup,
+      isWorker: isWorker(cluster.file, who),
       registry,
     }),
     ...(registry && { schemaRegistry: { urls: registry.urls, authority: registry.trust ?? null } }),
   }
+}
+
+function isWorker({ queues = {} }: UsersFile, { name, user: { admin, read = [] } }: Who): boolean {
+  const reads = [...read, ...Object.keys(queues).filter((queue) => queues[queue]!.workers?.includes(name))]
+  return admin !== true && reads.length > 0 && reads.every((topic) => Object.hasOwn(queues, topic))
 }
 
 /** The examples use only what the user may do, and if possible one topic. */

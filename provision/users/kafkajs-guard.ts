@@ -1,11 +1,11 @@
 /**
- * The part of the snippet for kafkajs that keeps its producers from dropping records (docs/compatibility.md). It imports
+ * The part of the snippet for kafkajs that keeps its clients from dropping and skipping records (docs/compatibility.md). It imports
  * nothing, so the file may lie outside the application's folder.
  */
 export const KAFKAJS_GUARD = `
 /**
  * Use this instead of new Kafka(config). When a leader moves, send() of kafkajs 2.2 can resolve although it has dropped
- * records. Here it resolves only when the brokers have acknowledged every record.
+ * records. Here it resolves only when the brokers have acknowledged every record. A new group starts at the beginning.
  * @param {typeof import('kafkajs')} kafkajs
  * @param {Partial<import('kafkajs').KafkaConfig>} [moreConfig]
  */
@@ -26,6 +26,11 @@ export function createKafka(kafkajs, moreConfig) {
       return { ...sender, send, sendBatch }
     }
     return { ...guarded(producer), transaction: async () => guarded(await producer.transaction()) }
+  }
+  const createConsumer = kafka.consumer.bind(kafka)
+  kafka.consumer = (options) => {
+    const consumer = createConsumer(options)
+    return { ...consumer, subscribe: (topics) => consumer.subscribe({ fromBeginning: true, ...topics }) }
   }
   return kafka
 }

@@ -20,7 +20,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { securityModeOf } from '../plan/security.ts'
 import { checkClientOptions, connect, type ClientSettings, type ClientOptions } from './connect.ts'
 import { rightsDifferences, topicDifferences, usesPassword, type Change } from './differences.ts'
-import { newEntry, newTopicRemarks, topicsToCreate } from './new-user.ts'
+import { newEntry, newTopicRemarks } from './new-user.ts'
 import { aclsByUser, entryOf, rulesText } from './rights.ts'
 import { demandSecurity, noSuchUser, superUsersOf, type UserCluster } from './user-cluster.ts'
 import { companionOfUser } from '../cluster-file/companions/list.ts'
@@ -45,7 +45,7 @@ export interface PasswordOptions extends ClientOptions {
   readonly password?: string | undefined
 }
 
-/** Also creates the missing topics that the user may write, unless they are left to an application. */
+/** Also creates the missing topics that the user may write, if the file defines them. */
 export async function addUser(
   cluster: UserCluster,
   name: string,
@@ -58,7 +58,7 @@ export async function addUser(
   if (image.credentials.has(name)) refuseOwnUser(cluster, name)
   const copied = (await cluster.copiedAcls?.(image)) ?? NONE_COPIED
   const listed = entryOf(file, name)
-  const wanted = isDeepStrictEqual(listed, given) ? given : newEntry(name, given, options.client)
+  const wanted = isDeepStrictEqual(listed, given) ? given : newEntry(file, name, given, options.client)
   refuseExisting(cluster, image, name, wanted, copied)
   const user = listed ?? wanted
   if (options.password !== undefined) demandPasswordLogin(name, user)
@@ -66,10 +66,12 @@ export async function addUser(
   if (listed === undefined)
     await cluster.edit((text) => withUser(text, name, user, path.basename(file.path), file.environment))
   const exists = (topic: string): boolean => image.topics.has(topic)
-  const topics = topicsToCreate(file, user).filter((topic) => !exists(topic))
+  const topics = Object.entries(file.topics ?? {}).filter(
+    ([topic]) => user.write?.includes(topic) && !exists(topic),
+  )
   const credentials = await admit(cluster, name, user, options, [
     ...rightsDifferences(name, user, aclsByUser(image).get(name), copied),
-    ...topics.flatMap((topic) => topicDifferences(topic, file.topics?.[topic] ?? {})),
+    ...topics.flatMap(([topic, settings]) => topicDifferences(topic, settings)),
   ])
   return { ...credentials, remarks: newTopicRemarks(file, user, exists) }
 }

@@ -1,21 +1,20 @@
 /**
- * Decides which entry `add-user` writes, and which topics it creates. All defaults go into the entry, so the operator sees them, and
+ * Decides which entry `add-user` writes. All defaults go into the entry, so the operator sees them, and
  * existing entries keep their meaning (docs/design/security.md). The functions are pure.
  */
+import { withQueues } from '../cluster-file/queues.ts'
 import type { UserSettings, UsersFile } from '../cluster-file/security.ts'
 import { isPrefix, matches, withGroup, withNames } from './rights.ts'
 import type { Client } from './snippets.ts'
 
-/** These declare their topics, with partitions and settings, and accept an existing topic whatever its settings are. */
-const FRAMEWORKS: readonly Client[] = ['spring', 'quix']
-
-/** `add-user` cannot create the topics of a prefix, so by default the user may. */
-export function newEntry(name: string, given: UserSettings, client: Client): UserSettings {
-  const { admin, write = [], streams = [], connect = [] } = given
+/**
+ * An application accepts an existing topic whatever its settings are. So the user may create its topics, unless the file defines them.
+ */
+export function newEntry(file: UsersFile, name: string, given: UserSettings, client: Client): UserSettings {
+  const { admin, streams = [], connect = [] } = given
   if (admin === true) return given
   // Workers of Connect have this right already.
-  const prefixes = connect.length > 0 ? [] : write.filter(isPrefix)
-  const entry = withNames(given, 'create', FRAMEWORKS.includes(client) ? write : prefixes)
+  const entry = withNames(given, 'create', connect.length > 0 ? [] : unlistedTopics(file, given))
   if (client !== 'quix') return entry
   return withQuixRights(entry, [...(withGroup(name, entry).groups ?? []), ...streams])
 }
@@ -30,43 +29,38 @@ export function withQuixRights(user: UserSettings, groups: readonly string[]): U
   return withNames(entry, 'describeConfigs', [...(entry.write ?? []), ...(entry.read ?? [])])
 }
 
-/** The topics of `write`, except those that an application creates and the file does not define. */
-export function topicsToCreate({ users = {}, topics = {} }: UsersFile, user: UserSettings): string[] {
-  // Each prefix of `write` is in `create` by default, so it does not show that the application declares a certain topic.
-  const declared = [user, ...Object.values(users)].flatMap(({ create = [], write = [] }) =>
-    create.filter((pattern) => !(isPrefix(pattern) && write.includes(pattern))),
-  )
-  return (user.write ?? [])
-    .filter((topic) => !isPrefix(topic) && !topic.startsWith('__'))
-    .filter((topic) => Object.hasOwn(topics, topic) || !declared.some((pattern) => matches(pattern, topic)))
+/** The names and prefixes of `write` that are no topics of the file. */
+function unlistedTopics(file: UsersFile, { write = [] }: UserSettings): string[] {
+  const { topics = {} } = withQueues(file)
+  return write.filter((topic) => !topic.startsWith('__') && !Object.hasOwn(topics, topic))
 }
 
-/** Says which topics of `write` will not get an application's settings, and which ones wait for their application. */
+/** Says who decides the settings of the user's topics, and how to create those that are missing. */
 export function newTopicRemarks(
   file: UsersFile,
   user: UserSettings,
   exists: (topic: string) => boolean,
 ): string[] {
-  const toCreate = topicsToCreate(file, user)
-  const unlisted = (user.write ?? []).filter(
-    (topic) => !isPrefix(topic) && !topic.startsWith('__') && !Object.hasOwn(file.topics ?? {}, topic),
+  const mayCreate = (topic: string): boolean =>
+    user.admin === true ||
+    user.connect !== undefined ||
+    (user.create ?? []).some((one) => matches(one, topic))
+  const { existing, waiting, missing } = Object.groupBy(
+    unlistedTopics(file, user).filter((topic) => !isPrefix(topic)),
+    (topic) => (exists(topic) ? 'existing' : mayCreate(topic) ? 'waiting' : 'missing'),
   )
-  const { created, waiting, existing } = Object.groupBy(unlisted, (topic) => {
-    if (toCreate.includes(topic)) return exists(topic) ? 'unchanged' : 'created'
-    return exists(topic) ? 'existing' : 'waiting'
-  })
-  const howToSet = (topic: string): string =>
-    `write them into ${file.path}, and run npm run provision. For example:\n` +
-    `  topics: { ${topic}: { settings: { cleanup.policy: compact } } }`
+  const howToDefine = ([topic]: readonly string[]): string =>
+    `write it into ${file.path}, and run npm run provision. For example:\n` +
+    `  topics: { ${topic}: { partitions: 3, settings: { retention.ms: -1 } } }`
   return [
-    created &&
-      `Warning: ${created.join(', ')} got the brokers' default settings, which normally delete records after 7 days. ` +
-        `An application's own declaration does not change an existing topic. If it declares other settings, ${howToSet(created[0]!)}\n` +
-        'To leave a new topic to its application, use add-user with --create TOPIC, --client spring or --client quix.',
     existing &&
       `These topics exist already, so the application's declaration does not change them: ${existing.join(', ')}. ` +
-        `If it needs other settings, ${howToSet(existing[0]!)}`,
+        `If one needs other settings, ${howToDefine(existing)}`,
     waiting &&
-      `These topics are left to the application that has them in its list create: ${waiting.join(', ')}. Start it before their other clients.`,
+      `These topics do not exist yet: ${waiting.join(', ')}. The application creates them, with the settings that it declares. ` +
+        "If it declares none, its first record creates the topic with the brokers' defaults.\n" +
+        `If a program needs a topic before that, as Flink does, ${howToDefine(waiting)}`,
+    missing &&
+      `These topics do not exist, and the user may not create them: ${missing.join(', ')}. To create one, ${howToDefine(missing)}`,
   ].filter((remark) => remark !== undefined)
 }

@@ -1,6 +1,6 @@
 /**
  * Writes the settings with which a client connects, as a whole file in the client's language. Certificates are inline, so the
- * file works on any machine. The functions are pure.
+ * file works on any machine. Each file also replaces those defaults of its client that lose records. The functions are pure.
  */
 import { quote } from '../commands/shell.ts'
 import { inLine } from '../../diagnosis/words.ts'
@@ -64,6 +64,8 @@ export interface Connection {
   readonly only?: 'write' | 'read' | undefined
   /** The user may join no other group. */
   readonly isOnlyGroup: boolean
+  /** The user reads nothing but queues. */
+  readonly isWorker?: boolean
 }
 
 export const PASSWORD = 'KAFKA_PASSWORD'
@@ -204,12 +206,17 @@ function java(connection: Connection): Lines {
     ...heading('#', login, [
       "client.properties, for Java clients and Kafka's tools:",
       ...examples(connection, [`  kafka-console-producer.sh ${common} --topic ${topic} --sync`], (read) => [
-        `  kafka-console-consumer.sh ${common} --topic ${read} --group ${quote(group)} --from-beginning`,
+        `  kafka-console-consumer.sh ${common} --topic ${read} --group ${quote(group)}`,
       ]),
       login.by === 'oauth' && ALLOW_TOKEN_URL,
     ]),
     `bootstrap.servers=${bootstrap.join(',')}`,
     isOnlyGroup && `group.id=${javaValue(group)}`,
+    connection.only !== 'write' &&
+      connection.isWorker !== true &&
+      `# A consumer skips no record, and gets no aborted one. Remove both settings for a KafkaShareConsumer.
+auto.offset.reset=earliest
+isolation.level=read_committed`,
     `security.protocol=${protocolOf(login)}`,
     variablesOf(login).length > 0 &&
       'config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider',
@@ -238,6 +245,8 @@ function spring(connection: Connection): Lines {
     ]),
     `spring.kafka.bootstrap-servers=${bootstrap.join(',')}`,
     isOnlyGroup && `spring.kafka.consumer.group-id=${javaValue(group)}`,
+    'spring.kafka.consumer.auto-offset-reset=earliest',
+    'spring.kafka.consumer.isolation-level=read_committed',
     `spring.kafka.security.protocol=${protocolOf(login)}`,
     ...forSpring([...javaLogin(login), javaTrust(trust)]),
   ]
@@ -287,6 +296,15 @@ function oneLine(pem: string): string {
   return pem.trim().replaceAll(/\r?\n/g, String.raw`\n`)
 }
 
+/** librdkafka warns of a producer's setting in a consumer, and the other way round. It reads committed records by default. */
+const KCAT_MODE = `# A new group reads all records. A producer writes each record once, to the same partition as Java does.
+case " $* " in
+  *" -C"* | *" -G"*) of_mode='auto.offset.reset=earliest' ;;
+  *" -L"* | *" -Q"*) of_mode='' ;;
+  *) of_mode='enable.idempotence=true
+partitioner=murmur2_random' ;;
+esac`
+
 /**
  * This is a script, because a value in kcat's own file cannot have several lines, as a certificate has. Secrets reach kcat
  * through file descriptors, so other users of the machine do not see them among its arguments.
@@ -304,11 +322,13 @@ function kcat(connection: Connection): Lines {
       ]),
       login.by === 'oauth' && 'kcat -V must list the feature oidc.',
     ]),
+    KCAT_MODE,
     'kcat -F /dev/fd/3 \\',
     trust !== undefined && `  -X ssl.ca.pem='${trust}' \\`,
     hasKey && `  -X ssl.certificate.pem='${login.certificate}' \\`,
     `  "$@" 3<<SETTINGS${hasKey ? ' 4<<KEY' : ''}`,
     `bootstrap.servers=${bootstrap.join(',')}`,
+    '$of_mode',
     `security.protocol=${protocolOf(login)}`,
     login.by === 'password' &&
       `sasl.mechanism=${login.mechanism}
@@ -355,7 +375,11 @@ function kafkajs(connection: Connection): Lines {
           `  await producer.send({ topic: '${topic}', messages: [{ value: 'first record' }] })`,
           '  await producer.disconnect()',
         ],
-        () => [`  const consumer = kafka.consumer({ groupId: ${JSON.stringify(group)} })`],
+        (read) => [
+          `  const consumer = kafka.consumer({ groupId: ${JSON.stringify(group)} })`,
+          `  await consumer.subscribe({ topic: '${read}' })`,
+          '  await consumer.run({ eachMessage: async ({ message }) => console.log(String(message.value)) })',
+        ],
       ),
       connection.only !== 'read' &&
         'Do not write through new Kafka(config): its producers drop records without an error when a leader moves.',
@@ -379,21 +403,36 @@ function platformatic(connection: Connection): Lines {
     ...heading('//', login, [
       `kafka-config.mjs, for ${library}:`,
       `  import { Consumer, Producer } from '${library}'`,
-      "  import { config } from './kafka-config.mjs'",
+      `  import { ${connection.only === 'write' ? 'config' : 'config, consumeOptions'} } from './kafka-config.mjs'`,
       ...examples(
         connection,
         [
-          '  const producer = new Producer(config)',
-          `  await producer.send({ acks: -1, messages: [{ topic: '${topic}', value: Buffer.from('first record') }] })`,
+          '  const producer = new Producer({ ...config })',
+          `  await producer.send({ messages: [{ topic: '${topic}', value: Buffer.from('first record') }] })`,
           '  await producer.close()',
         ],
-        () => [`  const consumer = new Consumer({ ...config, groupId: ${JSON.stringify(group)} })`],
+        (read) => [
+          `  const consumer = new Consumer({ ...config, groupId: ${JSON.stringify(group)} })`,
+          `  for await (const message of await consumer.consume({ ...consumeOptions, topics: ['${read}'] })) {`,
+          '    console.log(String(message.value))',
+          '    await message.commit()',
+          '  }',
+        ],
       ),
-      connection.only !== 'read' &&
-        'Give acks: -1 to every send. Without it, records can be lost when a leader moves. The constructor ignores acks.',
     ]),
-    'export const config = {',
-    "  clientId: 'app',",
+    `import { compatibilityPartitioner } from '${library}'
+
+// By default, consume() ignores the group's offsets, starts at the end, and commits records before you get them.
+export const consumeOptions = { mode: 'committed', fallbackMode: 'earliest', autocommit: false }
+
+let keyless = 0
+export const config = {
+  clientId: 'app',
+  autocreateTopics: true,
+  // Without it, a producer uses acks=1, and loses records when a leader fails.
+  idempotent: true,
+  // A key goes to the same partition as in Java.
+  partitioner: (message, key) => (key ? compatibilityPartitioner(message, key) : keyless++),`,
     `  bootstrapBrokers: [${quoted(bootstrap, "'")}],`,
     login.by === 'password' && javascriptSasl(login.mechanism, login),
     login.by === 'oauth' && "  sasl: { mechanism: 'OAUTHBEARER', token },",
@@ -418,7 +457,7 @@ function brokerkit(connection: Connection): Lines {
           `  await producer.send({ topic: '${topic}', value: 'first record' })`,
         ],
         (read) => [
-          `  const consumer = new Consumer(cluster, { groupId: ${JSON.stringify(group)}, autoOffsetReset: 'earliest' })`,
+          `  const consumer = new Consumer(cluster, { groupId: ${JSON.stringify(group)} })`,
           `  consumer.subscribe(['${read}'])`,
           '  await consumer.run((record) => console.log(String(record.value)))',
         ],
@@ -482,14 +521,16 @@ function python(connection: Connection): Lines {
     ...heading('#', login, [
       'kafka_config.py, for kafka-python:',
       '  from kafka import KafkaConsumer, KafkaProducer',
-      '  from kafka_config import config',
+      '  from kafka_config import config, consumer_config',
       ...examples(
         connection,
         [
           '  producer = KafkaProducer(**config)',
           `  producer.send("${topic}", b"first record").get()  # get() raises a failed delivery; flush() does not`,
         ],
-        (read) => [`  consumer = KafkaConsumer("${read}", group_id=${JSON.stringify(group)}, **config)`],
+        (read) => [
+          `  consumer = KafkaConsumer("${read}", group_id=${JSON.stringify(group)}, **consumer_config)`,
+        ],
       ),
     ]),
     login.by === 'oauth' && 'import json',
@@ -517,6 +558,8 @@ with tempfile.TemporaryDirectory() as folder:
     login.by === 'oauth' &&
       '    "sasl_mechanism": "OAUTHBEARER",\n    "sasl_oauth_token_provider": Tokens(),',
     '}',
+    '# A consumer skips no record, and gets no aborted one.',
+    'consumer_config = {**config, "auto_offset_reset": "earliest", "isolation_level": "read_committed"}',
   ]
 }
 
@@ -530,21 +573,21 @@ function quix(connection: Connection): Lines {
     ...heading('#', login, [
       'kafka_config.py, for Quix Streams:',
       '  from quixstreams import Application',
-      only !== 'read' && '  from quixstreams.models import TopicConfig',
-      '  from kafka_config import connection',
-      `  app = Application(connection${only === 'write' ? '' : `, consumer_group=${JSON.stringify(group)}`})`,
+      '  from kafka_config import config',
+      `  app = Application(**config${only === 'write' ? '' : `, consumer_group=${JSON.stringify(group)}`})`,
       ...examples(
         connection,
-        [
-          `  output = app.topic("${topic}", config=TopicConfig(num_partitions=-1, replication_factor=-1))  # to_topic(output) produces to it`,
-        ],
+        [`  output = app.topic("${topic}")  # to_topic(output) produces to it`],
         (read) => [`  records = app.dataframe(app.topic("${read}"))`],
       ),
-      only !== 'read' &&
-        "-1 stands for the brokers' default. Without a TopicConfig, Quix creates a topic with only one replica.",
     ]),
     variablesOf(login).length > 0 && 'import os\n',
-    'from quixstreams.kafka import ConnectionConfig\n',
+    `from quixstreams.kafka import ConnectionConfig
+from quixstreams.models.topics import TopicManager
+
+# Quix would create topics with only one replica. -1 stands for the brokers' default.
+TopicManager.default_replication_factor = -1
+`,
     'connection = ConnectionConfig(',
     `    bootstrap_servers="${bootstrap.join(',')}",`,
     `    security_protocol="${protocolOf(login).toLowerCase()}",`,
@@ -563,6 +606,8 @@ function quix(connection: Connection): Lines {
       `    ssl_certificate_pem="""${login.certificate}""",\n    ssl_key_pem="""${login.key}""",`,
     trust !== undefined && `    ssl_ca_pem="""${trust}""",`,
     ')',
+    '# A new application skips no record.',
+    'config = {"broker_address": connection, "auto_offset_reset": "earliest"}',
   ]
 }
 
@@ -616,6 +661,8 @@ function go({ bootstrap, login, trust, topic, readTopic = topic, only, group }: 
 	config.Certificates = []tls.Certificate{own}`,
     '\treturn []kgo.Opt{',
     `\t\tkgo.SeedBrokers(${quoted(bootstrap, '"')}),`,
+    '\t\tkgo.AllowAutoTopicCreation(),',
+    '\t\tkgo.FetchIsolationLevel(kgo.ReadCommitted()),',
     hasTls && '\t\tkgo.DialTLSConfig(config),',
     login.by === 'password' && `\t\tkgo.SASL(${goMechanism(login)}),`,
     login.by === 'oauth' && '\t\tkgo.SASL(oauth.Oauth(kafkaToken)),',

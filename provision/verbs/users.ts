@@ -101,8 +101,8 @@ export const addUser = userVerb<UserSettings & PasswordOptions>({
   description:
     'Adds a user to cluster.yaml and to the cluster, and waits until every broker knows the user. Prints the settings for a client, ' +
     'with a random password that is shown only this once.\n\n' +
-    "Creates the missing topics of --write with the brokers' defaults. If the application declares a topic itself, name it in --create too. " +
-    '--client spring and --client quix do that for all of --write. The user may also create the topics of a prefix in --write.\n\n' +
+    'The user may create the topics of --write, so they get the settings that the application declares. ' +
+    'Topics that cluster.yaml defines are created from there.\n\n' +
     'Commas separate names, and a * at the end of a name makes it a prefix. For example:\n' +
     "add-user shop --write orders --read 'payments-*'",
   arguments: [new Argument('<user>', 'the name of the new user')],
@@ -114,10 +114,7 @@ export const addUser = userVerb<UserSettings & PasswordOptions>({
       "consumer groups and share groups that the user may join (default with --read: the user's name)",
     ),
     listOption('--transactions <ids>', 'transactional ids that the user may use'),
-    listOption(
-      '--create <topics>',
-      'topics that the user may create; add-user leaves them to the application',
-    ),
+    listOption('--create <topics>', 'topics that the user may create, in addition to those of --write'),
     listOption('--delete <topics>', 'topics that the user may delete, or delete records from'),
     listOption('--alter <topics>', 'topics that the user may add partitions to'),
     listOption('--describe-configs <topics>', 'topics that the user may see the settings of'),

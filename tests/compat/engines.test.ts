@@ -25,7 +25,7 @@ jest.setTimeout(3 * PATIENCE_MS)
 
 const needed = both(both(flink, flinkBase), both(flinkKafka, mirrorMaker))
 await describeWith(needed, 'engines in Java', ([ofFlink, [connector, mirror]]) => {
-  const { run } = useLocalCluster()
+  const { run, usersFile } = useLocalCluster()
   const sent: string[] = []
   let cluster: Cluster
   let output = ''
@@ -73,7 +73,7 @@ await describeWith(needed, 'engines in Java', ([ofFlink, [connector, mirror]]) =
     const consumer = new Consumer(from, {
       groupId,
       readCommitted,
-      autoCommit: true,
+      autoCommit: false,
       metadataMaxAgeMs: 500,
     })
     const values: string[] = []
@@ -95,6 +95,8 @@ await describeWith(needed, 'engines in Java', ([ofFlink, [connector, mirror]]) =
 
   test('Flink writes each record once, although its job crashes', async () => {
     await addUser(FLINK_USER!)
+    appendFileSync(usersFile, 'topics: { totals: {} }\n')
+    await run('apply')
     const classPath = [
       '.',
       ...[...ofFlink, connector].map(({ pluginPath }) => `${pluginPath}/jars/*`),

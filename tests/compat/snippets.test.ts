@@ -3,7 +3,7 @@
  * login. With `npm run soak`, each uses all of them, and plain text. The example at the top of each file must report a refused record.
  */
 import { once } from 'node:events'
-import { copyFileSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { copyFileSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
@@ -22,6 +22,7 @@ import { buildWithFranzGo, franzGo } from '../setup/franz-go.ts'
 import { kafkaPython } from '../setup/kafka-python.ts'
 import { kafkaTools } from '../setup/kafka-tools.ts'
 import { kcat } from '../setup/kcat.ts'
+import { linkPackages } from '../support/link-packages.ts'
 import { both, describeWith } from '../support/requires.ts'
 import { isSoak } from '../support/soak.ts'
 import { tempFolder } from '../support/temp-folder.ts'
@@ -30,7 +31,6 @@ import { useLocalCluster } from '../support/use-local-cluster.ts'
 
 jest.setTimeout(300_000)
 
-const ROOT = path.resolve(import.meta.dirname, '../..')
 /** The examples name this topic and this group. The topic refuses every record. */
 const EXAMPLE = 'by-1'
 const PROGRAMS = path.join(import.meta.dirname, 'clients/snippets')
@@ -135,6 +135,7 @@ async function saved(client: Client, login: Login, fileName: string): Promise<st
     ? plain!.run(`connect --client ${client}`)
     : secure.run(`connect ${LOGINS[login]} --client ${client}`))
   writeFileSync(file, `${snippet}\n`)
+  linkPackages(path.dirname(file))
   return file
 }
 
@@ -143,13 +144,8 @@ function exampleIn(file: string): string[] {
   return readFileSync(file, 'utf8').match(/(?<=^(?:#|\/\/) {3}).*/gm)!
 }
 
-/** Saves the example as a program beside the file, with the packages that it imports. */
+/** Saves the example as a program beside the file. */
 function javascriptExample(file: string, name = EXAMPLE): string {
-  const modules = path.join(file, '../node_modules')
-  mkdirSync(modules)
-  symlinkSync(ROOT, path.join(modules, 'brokerkit'))
-  for (const one of ['kafkajs', '@platformatic'])
-    symlinkSync(path.join(ROOT, 'node_modules', one), path.join(modules, one))
   const program = path.join(file, '../main.mjs')
   writeFileSync(program, exampleIn(file).join('\n').replaceAll(EXAMPLE, name))
   return program
@@ -186,7 +182,7 @@ await describeWith(kafkaTools, "Kafka's own tools", ({ java, classPath }) => {
     ]
     const common = ['--bootstrap-server', bootstrap, '--command-config', file, '--topic', name]
     await run(java, [...start, 'org.apache.kafka.tools.ConsoleProducer', ...common, '--sync'], `${name}\n`)
-    const reading = ['--group', name, '--from-beginning', '--max-messages', '1']
+    const reading = ['--group', name, '--max-messages', '1']
     const printed = await run(java, [
       ...start,
       'org.apache.kafka.tools.consumer.ConsoleConsumer',
@@ -215,12 +211,7 @@ await describeWith(both(kcat, confluentKafka), 'kcat', ([, python]) => {
     // `timeout` ends kcat as well as the shell.
     const script = ['100', 'sh', file]
     await run('timeout', [...script, '-P', '-t', name], `${name}\n`, more)
-    return run(
-      'timeout',
-      [...script, '-c', '1', '-X', 'auto.offset.reset=earliest', '-G', name, name],
-      '',
-      more,
-    )
+    return run('timeout', [...script, '-c', '1', '-G', name, name], '', more)
   })
   testRefusal('kcat', 'kcat.sh', (file) =>
     run('timeout', ['100', 'sh', '-c', exampleIn(file)[0]!.replace('kcat.sh', file)]),

@@ -20,8 +20,6 @@ export interface Application extends Names {
   /** The options of `add-user`. */
   readonly rights: string
   readonly command: readonly string[]
-  /** The topics that it reads with `auto.offset.reset=latest`. */
-  readonly readsFromEnd: readonly string[]
   results(cluster: Cluster): Promise<object>
   expected(numbers: readonly number[]): object
 }
@@ -52,7 +50,6 @@ export function springApplication(classPath: string, names: Names): Application 
     settingsFile: 'kafka.properties',
     rights: `--read ${input}* --write ${input}*,${output}`,
     command: ['java', ...JVM, '-cp', classPath, 'shop.Shop', ...options],
-    readsFromEnd: [input, `${input}-retry`, `${input}-dlt`],
     results: async (cluster) => ({
       handled: Object.keys(await tableOf(cluster, output)).map(Number),
       dead: new Set((await readBack(cluster, `${input}-dlt`)).map(({ value }) => Number(value))),
@@ -83,7 +80,6 @@ export function streamsApplication(classPath: string, names: Names): Application
       input,
       output,
     ],
-    readsFromEnd: [],
     results: (cluster) => tableOf(cluster, output),
     expected: (numbers) => byKey(numbers, (all) => all.length),
   }
@@ -97,7 +93,6 @@ export function quixApplication(python: string, names: Names): Application {
     settingsFile: 'kafka_config.py',
     rights: `--read ${input} --write ${output}`,
     command: ['env', 'PYTHONPATH=.', python, path.join(PROGRAMS, 'sums.py'), name, input, output],
-    readsFromEnd: [input],
     results: (cluster) => tableOf(cluster, output),
     expected: (numbers) => byKey(numbers, (all) => all.reduce((sum, number) => sum + number)),
   }
@@ -111,7 +106,6 @@ export function kafkajsApplication(packages: string, names: Names): Application 
     settingsFile: 'kafka-config.mjs',
     rights: `--read ${input},${output} --write ${output},${output}-decoded,iot.*`,
     command: [process.execPath, path.join(PROGRAMS, 'devices.ts'), packages, name, input, output],
-    readsFromEnd: [],
     async results(cluster) {
       const records = await readBack(cluster, output)
       return {

@@ -71,17 +71,6 @@ export class Deployment {
     await this.#process
   }
 
-  /** A new group that starts at the end misses earlier records. So this repeats the number 0, which changes none of its results. */
-  async waitForFirstCommit(): Promise<void> {
-    const { name, readsFromEnd } = this.application
-    await this.#waitUntil('commits for the first time', async () => {
-      const offsets = await listGroupOffsets(this.#cluster, name)
-      if (readsFromEnd.every((topic) => offsets.some((one) => one.topic === topic))) return true
-      await this.#produce([0])
-      return false
-    })
-  }
-
   async send(count: number): Promise<void> {
     await this.#produce(Array.from({ length: count }, () => this.sent++))
   }

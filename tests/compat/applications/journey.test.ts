@@ -210,7 +210,6 @@ await describeWith(needs, 'four applications', ([[tools, s3], [[spring, streams]
       )
       await one.start()
     }
-    await Promise.all(all.map((one) => one.waitForFirstCommit()))
     await sendAndCheck(all)
   })
 
@@ -322,7 +321,6 @@ await describeWith(needs, 'four applications', ([[tools, s3], [[spring, streams]
       one.configure(target, await addUser(one))
       await one.start()
     }
-    await Promise.all(added.map((one) => one.waitForFirstCommit()))
     await sendAndCheck(added)
     expect((await describeTopics(target, ['members']))[0]!.partitions).toHaveLength(2)
     for (const name of ['customers', 'members', 'changelog__billing--fees--default']) {

@@ -1,5 +1,5 @@
 /**
- * Programs that start right after `add-user`, with the rights and topics of release 0.4 and of this checkout. Each program sends the
+ * Programs that start right after `add-user`. Each program sends the
  * requests of the client that it is named after. compat/applications/journey.test.ts runs the real frameworks.
  */
 
@@ -7,7 +7,6 @@ import { jest } from '@jest/globals'
 
 import { ImageFold } from '../../../broker/metadata/image-fold.ts'
 import {
-  alterConfigs,
   Cluster,
   Consumer,
   createTopics,
@@ -33,7 +32,6 @@ jest.setTimeout(120_000)
 
 const newPath = tempFolder()
 const PASSWORD = 'secret'
-const REFUSED = 'TOPIC_AUTHORIZATION_FAILED'
 const CHANGELOG = 'changelog__app--input--default'
 
 /** One broker. The operator's listener needs no login. */
@@ -101,29 +99,19 @@ const produces =
   async (app) => {
     const producer = new Producer(app, { allowAutoCreateTopics })
     try {
-      await producer.send({ topic: 'orders', value: 'one' })
+      await producer.send({ topic: 'orders', partition: 0, value: 'one' })
     } finally {
       await producer.close()
     }
   }
 const consumesFirst: Program = async (app, operator) => {
   await describeTopics(app, ['orders'])
-  const consumer = new Consumer(app, { autoOffsetReset: 'earliest' })
+  const consumer = new Consumer(app)
   consumer.assign([{ topic: 'orders', partition: 0 }])
   await produces(false)(app, operator)
   await consumer[Symbol.asyncIterator]().next()
   await consumer.close()
 }
-const configures: Program = async (_app, operator) =>
-  check(
-    await alterConfigs(operator, [
-      {
-        type: 'topic',
-        name: 'orders',
-        changes: [{ name: 'cleanup.policy', operation: 'set', value: 'compact' }],
-      },
-    ]),
-  )
 const declares = async (app: Cluster, name = 'orders'): Promise<void> =>
   check(await createTopics(app, [{ name, configs: { 'cleanup.policy': 'compact' } }]))
 const spring: Program = (app) => describeTopics(app, ['orders']).catch(() => declares(app))
@@ -146,7 +134,7 @@ async function outcome(
   autoCreates: boolean,
 ): Promise<string> {
   const { users, operator, app } = await startCluster({ autoCreates })
-  const { remarks = [] } = await addUser(users, 'app', entry, { client, password: PASSWORD })
+  await addUser(users, 'app', entry, { client, password: PASSWORD })
   // `apply` of this checkout neither grants nor revokes anything.
   expect(differencesFrom(users.file, await users.image(), true)).toEqual([])
   try {
@@ -155,37 +143,43 @@ async function outcome(
     if (error instanceof KafkaError) return error.error
     throw error
   }
-  const policy = (await users.image()).topics.get('orders')!.configs.get('cleanup.policy') ?? 'delete'
-  return remarks.some((remark) => remark.startsWith('Warning: orders')) ? `${policy}, warned` : policy
+  return (await users.image()).topics.get('orders')!.configs.get('cleanup.policy') ?? 'delete'
 }
 
 type Row = [name: string, options: Options, program: Program, expected: string]
 
 describe.each([true, false])('with auto.create.topics.enable=%s', (autoCreates) => {
-  const rsyslog: Row = ['a producer with a prefix', PREFIX, produces(true), 'delete']
+  const producers: Row[] = [
+    ['a producer', NAMED, produces(true), 'delete'],
+    ['a producer with a prefix', PREFIX, produces(true), 'delete'],
+  ]
   test.each<Row>([
-    ['a producer', NAMED, produces(true), 'delete, warned'],
-    ['a producer that asks for no creation', NAMED, produces(false), 'delete, warned'],
-    ['the same, beside a prefix', { write: ['ord*', 'orders'] }, produces(false), 'delete, warned'],
-    ['a consumer that starts first, like Flink', NAMED, consumesFirst, 'delete, warned'],
-    ['kafka-configs', NAMED, configures, 'compact, warned'],
-    ['CreateTopics', NAMED, (app) => declares(app), REFUSED],
-    ['CreateTopics with --create', { ...NAMED, create: ['orders'] }, (app) => declares(app), 'compact'],
-    ['Spring', NAMED, spring, 'delete, warned'],
-    ['Spring with --client', { ...NAMED, client: 'spring' }, spring, 'compact'],
-    ['Spring with --create', { ...NAMED, create: ['ord*'] }, spring, 'compact'],
+    ['a consumer that starts first, like Flink', NAMED, consumesFirst, 'UNKNOWN_TOPIC_OR_PARTITION'],
+    ['CreateTopics', NAMED, (app) => declares(app), 'compact'],
+    ['Spring', NAMED, spring, 'compact'],
     ['Spring with a prefix', PREFIX, spring, 'compact'],
     ['Quix with --client', { write: ['orders'], read: ['input'], client: 'quix' }, quix, 'compact'],
-    ...(autoCreates ? [rsyslog] : []),
+    ...(autoCreates ? producers : []),
   ])('%s', async (_name, options, program, expected) => {
     expect(await outcome(options, program, autoCreates)).toBe(expected)
   })
 })
 
-test("a second writer leaves a topic to its application, and the file's topics are created", async () => {
-  const { users } = await startCluster({
-    text: 'users: { crm: { create: [orders, listed, input] } }\ntopics: { listed: { partitions: 2 } }\n',
-  })
+test.each([
+  ['a new user', '{}', NAMED, /do not exist yet: orders\./],
+  ['a user of the file', `{ app: ${JSON.stringify(NAMED)} }`, {}, /may not create them: orders\./],
+])('the advice for %s creates the topic that Flink needs', async (_name, listed, given, remark) => {
+  const { users, app, operator } = await startCluster({ text: `users: ${listed}\n` })
+  const { remarks } = await addUser(users, 'app', given, { client: 'java', password: PASSWORD })
+  expect(remarks).toEqual([expect.stringMatching(remark)])
+  await users.edit((text) => `${text}${/topics: \{.*/.exec(remarks![0]!)![0]}\n`)
+  await users.change(differencesFrom(users.file, await users.image(), true))
+  await consumesFirst(app, operator)
+  expect((await users.image()).topics.get('orders')!.configs.get('retention.ms')).toBe('-1')
+})
+
+test('only the topics of the file are created, and the user may not create them with other settings', async () => {
+  const { users } = await startCluster({ text: 'users: {}\ntopics: { listed: { partitions: 2 } }\n' })
   const { changes, remarks } = await addUser(
     users,
     'app',
@@ -195,10 +189,21 @@ test("a second writer leaves a topic to its application, and the file's topics a
   expect(changes.filter((change) => change.startsWith('created'))).toEqual([
     'created topic listed: 2 partitions',
   ])
+  expect(users.file.users!['app']!.create).toEqual(['orders', 'input'])
   expect(remarks).toEqual([
     expect.stringMatching(/exist already.*: input\./),
-    expect.stringMatching(/left to the application.*: orders\./),
+    expect.stringMatching(/do not exist yet: orders\./),
   ])
+})
+
+test("the file of a queue's worker has no setting that Java's share consumer refuses", async () => {
+  const { users } = await startCluster({ text: 'users: {}\nqueues: { jobs: {} }\n' })
+  const fileOf = async (name: string, read: string[]) =>
+    (await addUser(users, name, { read }, { client: 'java' })).snippet
+  expect(await fileOf('worker', ['jobs'])).not.toMatch(/auto.offset.reset|isolation.level/)
+  expect(await fileOf('reader', ['input'])).toContain(
+    'auto.offset.reset=earliest\nisolation.level=read_committed',
+  )
 })
 
 test.each(['{ write: ["a*"] }', '{ write: ["a*"], create: ["a*"] }'])(

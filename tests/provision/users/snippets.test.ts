@@ -20,7 +20,7 @@ test.each(['corp\\team', 'team\\', ' team', 'büro'])('Java reads the group %j a
 })
 
 test.each(['java', 'kcat'] as const)('the commands for %s quote the group', (client) => {
-  expect(withGroup(client, '$Default')).toContain(" '$Default' ")
+  expect(withGroup(client, '$Default')).toContain(" '$Default'")
 })
 
 test.each(CLIENT_NAMES)('a group cannot end a comment for %s', (client) => {

@@ -1,7 +1,7 @@
 """Adds up the numbers of each key. Arguments: consumer group, input, output."""
 import sys
 
-from kafka_config import connection
+from kafka_config import config
 from quixstreams import Application
 
 group, source, target = sys.argv[1:]
@@ -12,6 +12,6 @@ def add(number, state):
     return state.get("sum")
 
 
-app = Application(connection, consumer_group=group)
+app = Application(**config, consumer_group=group)
 app.dataframe(app.topic(source)).apply(add, stateful=True).to_topic(app.topic(target))
 app.run()

@@ -3,13 +3,13 @@
 import sys
 
 from kafka import KafkaConsumer, KafkaProducer
-from kafka_config import config
+from kafka_config import config, consumer_config
 
 topic, group, value = sys.argv[1:]
 producer = KafkaProducer(**config)
 producer.send(topic, value.encode()).get(timeout=60)
 producer.close()
-consumer = KafkaConsumer(topic, group_id=group, auto_offset_reset="earliest", **config)
+consumer = KafkaConsumer(topic, group_id=group, **consumer_config)
 print(next(consumer).value.decode())
 consumer.commit()
 consumer.close()

@@ -11,8 +11,9 @@ const [client, snippet, topic, groupId, value] = process.argv.slice(2) as [
   string,
   string,
 ]
-const { config, createKafka } = (await import(snippet)) as {
+const { config, consumeOptions, createKafka } = (await import(snippet)) as {
   config: unknown
+  consumeOptions: object
   createKafka(this: void, kafkajs: unknown, more: Partial<KafkaConfig>): Kafka
 }
 const read = await (client === 'kafkajs' ? withKafkajs() : withPlatformatic())
@@ -25,7 +26,7 @@ async function withKafkajs(): Promise<Buffer | null> {
   await producer.connect()
   await producer.send({ topic, messages: [{ value }] })
   await consumer.connect()
-  await consumer.subscribe({ topic, fromBeginning: true })
+  await consumer.subscribe({ topic })
   const { promise, resolve } = Promise.withResolvers<Buffer | null>()
   await consumer.run({ eachMessage: async ({ message }) => resolve(message.value) })
   return promise
@@ -33,9 +34,11 @@ async function withKafkajs(): Promise<Buffer | null> {
 
 async function withPlatformatic(): Promise<Buffer | null> {
   const { Consumer, Producer } = await import('@platformatic/kafka')
-  await new Producer(config as BaseOptions).send({ messages: [{ topic, value: Buffer.from(value) }] })
+  await new Producer({ ...(config as BaseOptions) }).send({
+    messages: [{ topic, value: Buffer.from(value) }],
+  })
   const consumer = new Consumer({ ...(config as BaseOptions), groupId })
-  for await (const message of await consumer.consume({ topics: [topic], mode: 'earliest' }))
+  for await (const message of await consumer.consume({ ...consumeOptions, topics: [topic] }))
     return message.value
   return null
 }
