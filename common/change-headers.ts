@@ -2,5 +2,7 @@
 
 /** The topic has had this row before. It was read again because of a migration. */
 export const REPEATED = '__brokerkit.repeated'
-/** The event has a placeholder. The row's delete, or a snapshot, follows. */
+/** The row is from a snapshot, and other rows may have its key. */
+export const SHARED_KEY = '__brokerkit.shared.key'
+/** Releases up to 0.6 have stored such events. They have a placeholder, and the row's delete or a snapshot follows. */
 export const SUPERSEDED = '__brokerkit.superseded'

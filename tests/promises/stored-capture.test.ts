@@ -25,7 +25,9 @@ await describeWith(postgres, 'change capture', (programs) => {
           partition,
           offset: 'table' in partition ? offset : { ...offset, ...Object.fromEntries(place) },
         }))
-        const task = new Task(properties, positions)
+        // Most connectors have their publication from a default of their release.
+        const { 'publication.autocreate.mode': _, ...withoutMode } = properties
+        const task = new Task(withoutMode, positions)
         try {
           await task.streaming()
           await server.query('INSERT INTO a VALUES (2)')

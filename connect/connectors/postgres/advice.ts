@@ -6,6 +6,8 @@ export class CaptureError extends Error {
   isLasting = true
 }
 
+export const NOT_ALLOWED = '42501'
+
 /** The codes of bad data, of a missing right or object, and of a limit. Another try meets them again. */
 const LASTING = /^(22|42|54)/
 
@@ -32,6 +34,14 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
   [
     /^42704 publication/,
     'The slot has changes that are older than the publication. Set the former publication.name. Or drop the slot with pg_drop_replication_slot, which loses its unread changes, and set snapshot.mode=when_needed.',
+  ],
+  [
+    /^\w*(CERT|ISSUER|SIGNATURE)\w* /,
+    "Set database.sslrootcert to the PEM file of the server's CA, and database.hostname to a name in its certificate. To connect without checking the server, set database.sslmode=require.",
+  ],
+  [
+    /does not support SSL/,
+    'Turn on ssl in Postgres, and set database.sslrootcert to the PEM file of its CA. To connect without encryption, set database.sslmode=disable.',
   ],
   [
     /SSL|TLS|certificate|^ENOENT|^EACCES/,

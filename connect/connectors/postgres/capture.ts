@@ -6,9 +6,9 @@ import { Drift } from './drift.ts'
 import { Events } from './events.ts'
 import { fullName, topicOf } from './names.ts'
 import { isInSnapshot, Progress } from './progress.ts'
-import { ensurePublication, missingPublication, publicationOf } from './publication.ts'
+import { ensurePublication, isKeptUp, missingPublication, publicationOf } from './publication.ts'
 import { Session } from './session.ts'
-import { type Context, ON_DRIFT, type Settings } from './settings.ts'
+import { type Context, isInSnapshots, ON_DRIFT } from './settings.ts'
 import { Slot } from './slot.ts'
 import { beginSnapshot } from './snapshot.ts'
 import { type Batches, Stream, withProgress } from './stream.ts'
@@ -76,10 +76,10 @@ async function* snapshotAndChanges(
   using replication = await Session.open(context, 'replication')
   const slot = new Slot(replication, context)
   await slot.checkFree()
-  const hasPublication = (await publicationOf(session, settings)) !== undefined
-  if (stored && !hasPublication) await slot.giveUp(missingPublication(settings))
+  const publication = await publicationOf(session, settings)
+  if (stored && !publication) await slot.giveUp(missingPublication(settings))
   const watch = new TableWatch(session, context, states, drift)
-  if (stored && !states.areKnown && hasPublication) {
+  if (stored && !states.areKnown && publication) {
     // The offset has no states yet. The tables that were published count as read. Tables that are published next count as new.
     watch.adoptPublished(await lookAtTables(session, settings))
     if (settings[ON_DRIFT] === 'repair' && !isInSnapshot(stored)) {
@@ -89,8 +89,7 @@ async function* snapshotAndChanges(
         `The stored offset has no information about the tables, so the task reads all of them again. Usually nothing is wrong. Only if a table was truncated or swapped earlier, ${drift.rebuildAdvice(['SCHEMA.TABLE'])}`,
       )
     }
-    if (!isInSnapshot(stored) && settings['publication.autocreate.mode'] === 'filtered')
-      yield states.positions(stored)
+    if (!isInSnapshot(stored) && isKeptUp(publication, settings)) yield states.positions(stored)
   }
   await ensurePublication(session, context)
   // The look is older than the snapshot, so that the next look shows each migration that the snapshot lacks.
@@ -130,8 +129,4 @@ async function warnOfEarlierCapture(
       'past',
       `The connector has no offset, but the topic ${topic} has records. If no row was deleted since they were written, nothing is wrong. Otherwise the copies still have such rows. To remove them, ${drift.rebuildAdvice(['*'])}`,
     )
-}
-
-function isInSnapshots(settings: Settings, table: string): boolean {
-  return settings['snapshot.include.collection.list']?.(table) ?? true
 }

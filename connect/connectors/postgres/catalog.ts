@@ -3,7 +3,7 @@ import { HiddenColumns } from './hidden-columns.ts'
 import { isCaptured, type TableName } from './names.ts'
 import type { Relation, RelationColumn } from './pgoutput.ts'
 import type { Session } from './session.ts'
-import { type Context, ON_DRIFT, type Settings } from './settings.ts'
+import { type Context, readsUnsent, type Settings } from './settings.ts'
 import { withStableKey } from './stable-key.ts'
 import type { TableStates } from './table-states.ts'
 
@@ -16,6 +16,8 @@ export interface ListedTable extends TableName {
   /** Postgres refuses updates and deletes in a published table without a replica identity. From 18 on, it must have no generated column. */
   readonly hasIdentity: boolean
   readonly hasKey: boolean
+  /** Its key has a generated column, so a change may not show its row. */
+  readonly hasGeneratedKey: boolean
   /** Within a transaction, two rows may have the same key. */
   readonly hasDeferredKey: boolean
   /** The publication names its columns. */
@@ -75,6 +77,8 @@ const TABLES = `
         SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '' AND (relreplident = 'f' OR EXISTS (
           SELECT FROM pg_index WHERE indrelid = c.oid AND (indisprimary OR indisreplident) AND attnum = ANY(indkey))))) AS "hasIdentity",
     c.oid IN (SELECT indrelid FROM pg_index WHERE indisprimary OR indisreplident) AS "hasKey",
+    c.oid IN (SELECT indrelid FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY(indkey)
+      WHERE (indisprimary OR indisreplident) AND attgenerated <> '') AS "hasGeneratedKey",
     c.oid IN (SELECT indrelid FROM pg_index WHERE indisprimary AND NOT indimmediate) AS "hasDeferredKey",
     c.oid IN (SELECT prrelid FROM pg_publication_rel r JOIN pg_publication own ON own.oid = prpubid
       WHERE own.pubname = $1 AND to_jsonb(r) ->> 'prattrs' IS NOT NULL) AS "hasColumnList"
@@ -104,8 +108,15 @@ const TYPE = `
     (SELECT array_agg(enumlabel::text ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid) AS labels
   FROM pg_type t WHERE t.oid = $1`
 
-export function allTables(session: Session, settings: Settings): Promise<ListedTable[]> {
-  return session.query<ListedTable>(TABLES, [settings['publication.name']])
+export async function allTables(session: Session, settings: Settings): Promise<ListedTable[]> {
+  const tables = await session.query<ListedTable>(TABLES, [settings['publication.name']])
+  // A published parent publishes its partitions, and they do not inherit its replica identity.
+  const unfit = new Set(
+    tables.filter((one) => !one.isPartitioned && !one.hasIdentity).map(({ root }) => root),
+  )
+  return tables.map((one) =>
+    one.isPartitioned && unfit.has(one.root) ? { ...one, hasIdentity: false } : one,
+  )
 }
 
 export async function capturedTables(session: Session, settings: Settings): Promise<ListedTable[]> {
@@ -114,7 +125,7 @@ export async function capturedTables(session: Session, settings: Settings): Prom
 
 /** Whether the task reads the generated columns that Postgres does not send. */
 export function addsGenerated(table: ListedTable | undefined, settings: Settings): boolean {
-  return settings[ON_DRIFT] === 'repair' && table?.hasColumnList === false
+  return readsUnsent(settings) && table?.hasKey === true && !table.hasGeneratedKey && !table.hasColumnList
 }
 
 /** Leaves out the partitions or parents whose rows the publication reports under another name. */

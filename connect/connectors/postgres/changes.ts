@@ -41,7 +41,12 @@ export class Changes {
     return this.#tables.get(oid)
   }
 
-  recordsOf(message: Message, boundary: number): SourceRecord[] {
+  skips(kind: keyof typeof OPERATIONS): boolean {
+    return this.#context.settings['skipped.operations'].includes(OPERATIONS[kind])
+  }
+
+  /** A partial row gets no event. Its delete, or a snapshot, follows. */
+  recordsOf(message: Message, boundary: number, isPartial: boolean): SourceRecord[] {
     const { kind, lsn } = message
     const { settings } = this.#context
     this.#moment.lsn = lsn
@@ -55,8 +60,8 @@ export class Changes {
       case 'UPDATE':
       case 'DELETE':
       case 'TRUNCATE':
-        if (settings['skipped.operations'].includes(OPERATIONS[kind])) return []
-        return kind === 'TRUNCATE' ? this.#truncates(message.oids) : this.#rowEvents(message)
+        if (this.skips(kind)) return []
+        return kind === 'TRUNCATE' ? this.#truncates(message.oids) : this.#rowEvents(message, isPartial)
       case 'MESSAGE':
         if (!message.isTransactional) this.#moment = { txId: null, timeUs: Date.now() * 1000, lsn, boundary }
         return isIncluded(settings, 'message.prefix', message.prefix)
@@ -79,7 +84,7 @@ export class Changes {
     )
   }
 
-  #rowEvents(change: RowChange): SourceRecord[] {
+  #rowEvents(change: RowChange, isPartial: boolean): SourceRecord[] {
     const { kind, oid, before: old, after: sent } = change
     const table = this.#tables.get(oid)?.fitting(sent, old)
     if (!table) return []
@@ -95,16 +100,19 @@ export class Changes {
           value,
           schema: table.keySchema,
         })
+        const deletes = this.#withTombstone(
+          events.change(table, moment, { op: 'd', key: oldKey, before, after: null }, header('newkey')),
+        )
+        if (isPartial) return deletes
         return [
-          ...this.#withTombstone(
-            events.change(table, moment, { op: 'd', key: oldKey, before, after: null }, header('newkey')),
-          ),
+          ...deletes,
           events.change(table, moment, { op: 'c', key, before: null, after }, header('oldkey', oldKey)),
         ]
       }
       if (this.#context.settings['skip.messages.without.change'] && isDeepStrictEqual(before, after))
         return []
     }
+    if (isPartial) return []
     const record = events.change(table, moment, { op: OPERATIONS[kind], key, before, after })
     return row ? [record] : this.#withTombstone(record)
   }

@@ -5,9 +5,9 @@ import type { Column, Description } from './catalog.ts'
 import type { ColumnRule } from './column-rules.ts'
 import { adjusted, fullName, type TableName } from './names.ts'
 import type { Row } from './pgoutput.ts'
-import { type Context, ON_DRIFT } from './settings.ts'
+import { AS_TEXT, type Context, ON_DRIFT, ON_FAILURE, readsUnsent } from './settings.ts'
 import type { Form } from './types/form.ts'
-import { formOf, unknownForm } from './types/forms.ts'
+import { formOf, textForm, unknownForm } from './types/forms.ts'
 import { sourceTypeOf, widthOf } from './types/source-type.ts'
 
 export interface ColumnField extends Field {
@@ -19,9 +19,7 @@ export interface ColumnField extends Field {
   readonly read: (text: Row[number]) => Value
 }
 
-const ON_FAILURE = 'event.converting.failure.handling.mode'
-
-/** A column of an unknown type has no field, unless the key needs it. */
+/** Undefined for a column of an unknown type that the settings leave out. */
 export function fieldOf(
   table: Description,
   at: number,
@@ -30,27 +28,31 @@ export function fieldOf(
 ): ColumnField | undefined {
   const column = table.columns[at]!
   const path = `${fullName(table)}.${column.name}`
-  const form =
-    formOf(column.type, settings) ??
-    (isKey || settings['include.unknown.datatypes'] ? unknownForm(settings) : undefined)
+  const form = settings[AS_TEXT]?.(path)
+    ? textForm(settings)
+    : (formOf(column.type, settings) ?? unknownForm(settings, isKey))
   if (!form) {
     log.warn(
-      `Events leave out ${path}, because its type ${column.type.name} is unknown. To get its text as bytes, set include.unknown.datatypes=true.`,
+      `Events leave out ${path}, because its type ${column.type.name} is unknown. To get its text, remove include.unknown.datatypes.`,
     )
     return undefined
   }
+  const placeholder = readsUnsent(settings) ? undefined : form.unavailable
   const usual = defaultOf(column, form)
   const absent = column.isRequired ? (usual ?? form.zero) : null
 
   const read = (text: Row[number]): Value => {
     if (text === null) return absent
-    if (text === undefined) return form.unavailable ?? absent
+    if (text === undefined) return placeholder ?? absent
     try {
       return form.read(text)
     } catch (cause) {
       const problem = `A value of ${path} does not fit its schema. ${(cause as Error).message}`
       if (settings[ON_FAILURE] === 'fail')
-        throw new CaptureError(`${problem} To continue without it, set ${ON_FAILURE}=warn.`, { cause })
+        throw new CaptureError(
+          `${problem} To write this column as text, which changes the type of its field, set ${AS_TEXT}=${path}. To continue without the exact value, set ${ON_FAILURE}=warn.`,
+          { cause },
+        )
       if (settings[ON_FAILURE] === 'warn')
         reportLoss(path, `${problem} Events have ${absent === null ? 'null' : 'a default'} instead.`)
       return absent
@@ -65,7 +67,7 @@ export function fieldOf(
     column,
     at,
     read,
-    hasPlaceholder: form.unavailable !== undefined,
+    hasPlaceholder: placeholder !== undefined,
   }
 }
 

@@ -1,6 +1,7 @@
 /** Drift is a change of a table that no event shows. This decides whether the task repairs it, warns of it, or fails. */
 import { CaptureError } from './advice.ts'
-import { type Context, ON_DRIFT } from './settings.ts'
+import { type Context, isInSnapshots, ON_DRIFT } from './settings.ts'
+import type { Shape } from './shapes.ts'
 import type { TableState, TableStates } from './table-states.ts'
 
 const MAX_NAMED_TABLES = 10
@@ -25,14 +26,22 @@ export class Drift {
     for (const [table, { lacks, stale, doubt }] of states.all())
       if (this.#mode === 'ignore' && (lacks ?? stale ?? doubt))
         states.update(table, { lacks: null, stale: null, doubt: null })
-      else if (this.#mode === 'repair' && lacks) states.beginReading(table)
+      else if (lacks && this.#mode === 'repair') states.beginReading(table)
+      else if (lacks && this.rereads(table)) states.repeatReading(table)
+  }
+
+  /** Whether the task reads the table again by itself. Without a key, no reader could tell the repeated rows from new ones. */
+  rereads(table: string): boolean {
+    if (this.#mode !== 'reread') return this.#mode === 'repair'
+    const { key } = JSON.parse(this.#states.get(table)?.shape || '{}') as Partial<Shape>
+    return Boolean(key) && isInSnapshots(this.#context.settings, table)
   }
 
   /** A copy lacks values or rows. `why` follows the name of the table. */
   lacks(table: string, why: string, lsn: number): void {
     const { read, filter } = this.#note(table, why, lsn)
-    if (this.#mode === 'repair' || (read && !filter)) this.#states.repeatReading(table)
-    else if (this.#mode === 'warn') this.#states.update(table, { lacks: why })
+    if (this.rereads(table) || (read && !filter)) this.#states.repeatReading(table)
+    else if (this.#mode !== 'ignore') this.#states.update(table, { lacks: why })
   }
 
   /** A copy may have rows that the table no longer has. */
@@ -58,9 +67,7 @@ export class Drift {
     const texts = this.#staleTexts(shown)
     for (const [table, { lacks, stale }] of shown)
       if (lacks && !stale)
-        texts.push(
-          `${table} ${lacks}, and no event shows that. To read it again, ${this.command([table])} With ${ON_DRIFT}=repair, the task does that itself.`,
-        )
+        texts.push(`${table} ${lacks}, and no event shows that. To read it again, ${this.command([table])}`)
     texts.push(...others)
     for (const text of new Set(this.#flagged).difference(new Set(texts))) this.#context.flag(text, undefined)
     for (const text of (this.#flagged = texts)) this.#context.flag(text, text)

@@ -1,7 +1,7 @@
 /** Builds Debezium's records. */
 import { randomUUID } from 'node:crypto'
 
-import { REPEATED } from '../../../common/change-headers.ts'
+import { REPEATED, SHARED_KEY } from '../../../common/change-headers.ts'
 import type { Fields, Header, Schema, SourceRecord } from '../../plugin/data.ts'
 import { fullName, type TableName, topicOf } from './names.ts'
 import type { LogicalMessage, Row } from './pgoutput.ts'
@@ -32,7 +32,7 @@ interface Change {
   readonly snapshot?: string
 }
 
-export const flagHeader = (key: string): Header => ({ key, value: 'true', schema: STRING })
+const flagHeader = (key: string): Header => ({ key, value: 'true', schema: STRING })
 
 export class Events {
   readonly #settings: Settings
@@ -67,14 +67,16 @@ export class Events {
       after: table.valueOf(row),
       snapshot,
     } as const
-    return this.change(table, moment, change, scan.isRepeat ? flagHeader(REPEATED) : undefined)
+    const isShared = table.mayShareKey(row)
+    const headers = [...(scan.isRepeat ? [REPEATED] : []), ...(isShared ? [SHARED_KEY] : [])].map(flagHeader)
+    return this.change(table, moment, change, ...headers)
   }
 
   change(
     table: Table,
     moment: Moment,
     { op, key, before, after, snapshot }: Change,
-    header?: Header,
+    ...own: Header[]
   ): SourceRecord {
     const nowMs = Date.now()
     return {
@@ -92,7 +94,7 @@ export class Events {
         ts_ns: BigInt(nowMs) * 1_000_000n,
       },
       valueSchema: table.envelopeSchema,
-      headers: header ? [header, ...this.#headers] : this.#headers,
+      headers: own.length > 0 ? [...own, ...this.#headers] : this.#headers,
     }
   }
 

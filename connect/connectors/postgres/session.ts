@@ -5,6 +5,7 @@ import type { ConnectionOptions } from 'node:tls'
 
 import { Client, type Connection, DatabaseError, type QueryResult } from 'pg'
 
+import { isLoopback } from '../../../common/runtime/loopback.ts'
 import type { TaskContext } from '../../plugin/plugins.ts'
 import { WAL_END } from './progress.ts'
 import type { Settings, SETTINGS } from './settings.ts'
@@ -55,7 +56,7 @@ export class Session implements Disposable {
       return session
     } catch (error) {
       session[Symbol.dispose]()
-      const mayBePlain = ssl && ['allow', 'prefer'].includes(settings['database.sslmode'])
+      const mayBePlain = ssl && ['allow', 'prefer'].includes(sslModeOf(settings))
       if (mayBePlain && /does not support SSL|pg_hba/.test(String(error)))
         return Session.open(context, kind, false)
       throw error
@@ -214,8 +215,13 @@ export class Session implements Disposable {
 
 const silence = (ms: number): Error => new Error(`The server was silent for ${ms} ms`)
 
+function sslModeOf({ 'database.sslmode': mode, 'database.hostname': host }: Settings): string {
+  if (host.startsWith('/')) return mode ?? 'disable'
+  return mode ?? (isLoopback(host) ? 'prefer' : 'verify-full')
+}
+
 function tlsOf(settings: Settings): ConnectionOptions | false {
-  const mode = settings['database.sslmode']
+  const mode = sslModeOf(settings)
   if (mode === 'disable') return false
   const [ca, cert, key] = (['rootcert', 'cert', 'key'] as const)
     .map((part) => settings[`database.ssl${part}`])
@@ -223,6 +229,8 @@ function tlsOf(settings: Settings): ConnectionOptions | false {
   const format = key?.includes('-----BEGIN') ? 'pem' : 'der'
   const passphrase = settings['database.sslpassword'] ?? ''
   return {
+    // For an IP address, the driver would compare the certificate with the name localhost.
+    host: settings['database.hostname'],
     ca,
     cert,
     key:

@@ -6,6 +6,8 @@ import { type NameList, nameListOf } from './name-list.ts'
 
 export const OVERRIDES = 'snapshot.select.statement.overrides'
 export const ON_DRIFT = 'drift.handling.mode'
+export const ON_FAILURE = 'event.converting.failure.handling.mode'
+export const AS_TEXT = 'column.text.list'
 export const REPEATS_ROW = 'repeat.row.for.new.column'
 const ADJUSTMENTS = ['none', 'avro', 'avro_unicode'] as const
 
@@ -39,8 +41,8 @@ export const SETTINGS = {
   'database.password': setting.secret({ optional: true, doc: "The role's password." }),
   'database.dbname': setting.text({ doc: 'The database whose changes are captured.' }),
   'database.sslmode': setting.choice(['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'], {
-    default: 'prefer',
-    doc: "Whether TLS is used, and how the server's certificate is checked.",
+    optional: true,
+    doc: "Whether TLS is used, and how the server's certificate is checked; verify-full unless the server is on this machine.",
   }),
   'database.sslrootcert': setting.path({ optional: true, doc: 'A PEM file with the trusted CAs.' }),
   'database.sslcert': setting.path({ optional: true, doc: "A PEM file with the client's certificate." }),
@@ -82,8 +84,8 @@ export const SETTINGS = {
     { default: 'dbz_publication', doc: 'The publication that says which changes Postgres sends.' },
   ),
   'publication.autocreate.mode': setting.choice(['all_tables', 'filtered', 'no_tables', 'disabled'], {
-    default: 'all_tables',
-    doc: 'Which tables a missing publication gets; filtered also keeps it up to date.',
+    optional: true,
+    doc: "Which tables a missing publication gets; unset means the captured ones, and filtered also changes somebody else's publication.",
   }),
   'publish.via.partition.root': setting.boolean({
     default: false,
@@ -96,6 +98,7 @@ export const SETTINGS = {
   'table.exclude.list': names('the tables to leave out'),
   'column.include.list': names('the columns in values, as schema.table.column'),
   'column.exclude.list': names('the columns to leave out of values'),
+  [AS_TEXT]: names("the columns that events have as Postgres' own text (only in brokerkit)"),
   'message.prefix.include.list': names('the prefixes of logical messages to capture'),
   'message.prefix.exclude.list': names('the prefixes of logical messages to leave out'),
   'skipped.operations': setting.custom(
@@ -129,9 +132,9 @@ export const SETTINGS = {
     default: 10_000,
     doc: 'How often the task looks for new, replaced and altered tables (only in brokerkit).',
   }),
-  [ON_DRIFT]: setting.choice(['warn', 'repair', 'ignore'], {
-    default: 'warn',
-    doc: 'What happens when rows change without events; repair reads them again, or else fails (only in brokerkit).',
+  [ON_DRIFT]: setting.choice(['reread', 'repair', 'warn', 'ignore'], {
+    default: 'reread',
+    doc: 'What happens when events lack values or rows; reread reads them or else warns, and repair reads them or else fails (only in brokerkit).',
   }),
   [REPEATS_ROW]: setting.boolean({
     default: false,
@@ -161,12 +164,12 @@ export const SETTINGS = {
   }),
   'hstore.handling.mode': setting.choice(['json', 'map'], { default: 'json', doc: 'The form of hstore.' }),
   'include.unknown.datatypes': setting.boolean({
-    default: false,
-    doc: 'Whether a column of an unknown type is written as the bytes of its text, or left out.',
+    optional: true,
+    doc: 'A column of an unknown type is text; true writes the bytes of that text, and false leaves it out.',
   }),
-  'event.converting.failure.handling.mode': setting.choice(['warn', 'skip', 'fail'], {
-    default: 'warn',
-    doc: 'Whether a value that does not fit its schema becomes null, or fails the task.',
+  [ON_FAILURE]: setting.choice(['fail', 'warn', 'skip'], {
+    default: 'fail',
+    doc: 'Whether a value that does not fit its schema fails the task, or becomes null or a near value.',
   }),
   ...PLACEHOLDER,
   'column.propagate.source.type': names("the columns whose schemas name Postgres' type"),
@@ -210,6 +213,19 @@ export const SETTINGS = {
 
 export type Settings = ValuesOf<typeof SETTINGS>
 export type Context = SourceContext<typeof SETTINGS>
+
+/** Whether the task reads from the tables what the slot does not send. Otherwise it writes placeholders, as Debezium does. */
+export function readsUnsent(settings: Settings): boolean {
+  return settings[ON_DRIFT] === 'reread' || settings[ON_DRIFT] === 'repair'
+}
+
+export function takesSnapshots(settings: Settings): boolean {
+  return !['never', 'no_data'].includes(settings['snapshot.mode'])
+}
+
+export function isInSnapshots(settings: Settings, table: string): boolean {
+  return takesSnapshots(settings) && (settings['snapshot.include.collection.list']?.(table) ?? true)
+}
 
 export function isIncluded(
   settings: Settings,

@@ -5,7 +5,7 @@ import { AND } from './drift.ts'
 import { fullName } from './names.ts'
 import type { Publication } from './publication.ts'
 import type { Session } from './session.ts'
-import { isIncluded, ON_DRIFT, type Settings } from './settings.ts'
+import { AS_TEXT, isIncluded, readsUnsent, type Settings } from './settings.ts'
 
 export interface ColumnShape {
   readonly name: string
@@ -86,7 +86,7 @@ export async function shapesOf(
   const rows = await session.query<Shape & { oid: number }>(SHAPES, [
     tables.map(({ oid }) => oid),
     publication.oid,
-    settings[ON_DRIFT] === 'repair' ? 'read' : 'unread',
+    readsUnsent(settings) ? 'read' : 'unread',
     JSON.stringify(modesByType(settings)),
   ])
   const byOid = new Map(rows.map(({ oid, ...shape }) => [oid, shape]))
@@ -96,11 +96,15 @@ export async function shapesOf(
     shapes.set(table, {
       ...shape,
       membership: table.published ? [publication.oid, shape.membership, publication.omits].join() : '',
-      columns: shape.columns.filter(
-        ({ name }) =>
-          isIncluded(settings, 'column', `${fullName(table)}.${name}`) &&
-          (!table.hasColumnList || table.published?.attnames?.includes(name)),
-      ),
+      columns: shape.columns
+        .filter(
+          ({ name }) =>
+            isIncluded(settings, 'column', `${fullName(table)}.${name}`) &&
+            (!table.hasColumnList || table.published?.attnames?.includes(name)),
+        )
+        .map((column) =>
+          settings[AS_TEXT]?.(`${fullName(table)}.${column.name}`) ? { ...column, form: 'text' } : column,
+        ),
     })
   }
   return shapes

@@ -10,17 +10,18 @@ import type { Drift } from './drift.ts'
 import { Events } from './events.ts'
 import { IncrementalSnapshot } from './incremental-snapshot.ts'
 import { LiveTables } from './live-tables.ts'
-import { fullName, isSignalTable } from './names.ts'
+import { fullName, isSignalTable, sqlName } from './names.ts'
 import type { Message, Relation, RowChange } from './pgoutput.ts'
 import { lsnText, Progress } from './progress.ts'
 import { Session } from './session.ts'
-import { type Context, ON_DRIFT } from './settings.ts'
+import { type Context, ON_DRIFT, readsUnsent } from './settings.ts'
 import { followSignal } from './signals.ts'
 import { type Exported, Slot } from './slot.ts'
 import { beginSnapshot, type Snapshot } from './snapshot.ts'
 import type { TableStates } from './table-states.ts'
 import type { TableTopics } from './table-topics.ts'
 import type { TableWatch } from './table-watch.ts'
+import type { Table } from './table.ts'
 import { UnsentValues } from './unsent-values.ts'
 
 export type Batches = AsyncGenerator<readonly SourceItem[]>
@@ -64,7 +65,7 @@ export class Stream {
     const events = (this.#events = new Events(context))
     const live = (this.#live = new LiveTables(session))
     this.#changes = new Changes(context, catalog, events)
-    this.#unsent = new UnsentValues(session, live, context.settings, catalog)
+    this.#unsent = new UnsentValues(session, live, catalog)
     this.#incremental = new IncrementalSnapshot(context, { ...parts, live, events })
   }
 
@@ -110,6 +111,8 @@ export class Stream {
   async *#pass(messages: readonly Message[]): Batches {
     const [progress, changes, incremental] = [this.#progress, this.#changes, this.#incremental]
     const partition = { server: this.#context.settings['topic.prefix'] }
+    // A publication that leaves out operations lets rows change unseen.
+    const remembers = readsUnsent(this.#context.settings) && !this.#parts.watch.publication.omits
     this.#live.note(messages)
     for (const [index, message] of messages.entries()) {
       if (progress.reaches(incremental.lsn, message)) this.#release()
@@ -123,29 +126,42 @@ export class Stream {
       else if (message.kind === 'RELATION') await this.#learn(message.relation)
       else if ('oid' in message) {
         const table = changes.tableOf(message.oid)
-        if (table && this.#unsent.areNeeded(message, table)) {
+        if (table) this.#unsent.recall(message, table)
+        if (table && !changes.skips(message.kind) && this.#unsent.areNeeded(message, table)) {
           // The values may be large, so the batch ends here.
           yield this.#batch()
           const failure = await this.#unsent.complete(message.oid, table, messages.slice(index))
           if (failure) this.#drifted('lacks', message.oid, failure)
         }
+        if (table && remembers) this.#unsent.remember(message, table)
         incremental.apply(message, table)
       }
       const isNew = progress.pass(message)
+      const partial = 'oid' in message ? this.#partialTable(message) : undefined
       // The events that are not new still count in their transaction.
-      const records = changes.recordsOf(message, progress.boundary)
+      const records = changes.recordsOf(message, progress.boundary, partial !== undefined)
       if ('oid' in message) this.#checkKey(message, records, isNew)
       if (!isNew) continue
-      if ('oid' in message && records.length > 0) {
-        const table = changes.tableOf(message.oid)!
-        if (this.#unsent.isPartial(message, table)) this.#parts.topics.markPartial(records.at(-1)!, table)
-      }
+      if (partial) this.#reportLeftOut(partial)
       for (const record of records)
         this.#items.push(Object.assign(record, { partition, offset: progress.offset }))
       if (message.kind === 'TRUNCATE') await this.#truncate(message.oids)
       else if (message.kind === 'INSERT' && message.oid === this.#signalOid)
         await followSignal(message.after!, this.#context, this.#parts)
     }
+  }
+
+  /** The table of a change whose large values the task could not read. */
+  #partialTable(change: RowChange): Table | undefined {
+    const table = this.#changes.tableOf(change.oid)
+    return table && this.#unsent.isPartial(change, table) ? table : undefined
+  }
+
+  #reportLeftOut(table: Table): void {
+    this.#context.reportLoss(
+      `update of ${fullName(table)}`,
+      `The topic ${table.topic} lacks an update of ${fullName(table)}, because the row was deleted or migrated before the task could read its large values. That does no harm to a copy, but a reader that needs each change has missed one. To prevent that, run this for the table and for any partition of it: ALTER TABLE ${sqlName(table)} REPLICA IDENTITY FULL.`,
+    )
   }
 
   /** The worker stores only the last position of a batch. So no offset lies between a delete and its tombstone. */

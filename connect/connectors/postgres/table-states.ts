@@ -146,7 +146,7 @@ export class TableStates {
     const state = {
       ...(this.#states.get(table) ?? { ...BLANK, request: this.#requestFor(table) }),
       ...changes,
-      // The other modes write placeholders.
+      // The other modes do not watch the topic.
       ...(this.#context.settings[ON_DRIFT] !== 'repair' && { isWhole: false }),
     }
     this.#states.set(table, state)

@@ -1,12 +1,11 @@
 /** Keeps each table's topic equal to the table for a reader that starts at its beginning, or says that it is not. */
-import { SUPERSEDED } from '../../../common/change-headers.ts'
 import type { Fields, Position, Schema, SourceRecord } from '../../plugin/data.ts'
 import type { SourceItem, TopicFacts } from '../../plugin/plugins.ts'
 import { CaptureError } from './advice.ts'
 import type { Catalog, ListedTable } from './catalog.ts'
 import type { Drift } from './drift.ts'
-import { Events, flagHeader } from './events.ts'
-import { fullName, sqlName, type TableName, topicOf } from './names.ts'
+import { Events } from './events.ts'
+import { fullName, type TableName, topicOf } from './names.ts'
 import { type Context, ON_DRIFT } from './settings.ts'
 import type { TableStates } from './table-states.ts'
 import { Table } from './table.ts'
@@ -33,7 +32,6 @@ export class TableTopics {
   readonly #created = new Set<string>()
   /** Each version of a table has its own schema object. */
   readonly #checked = new WeakSet<Schema>()
-  readonly #partial = new WeakMap<SourceRecord, TableName>()
   #dueMs = 0
 
   constructor(context: Context, states: TableStates, drift: Drift) {
@@ -49,13 +47,6 @@ export class TableTopics {
     for (const table of tables)
       if (this.#states.emptied.has(fullName(table))) await this.#empty(table).catch(failOfKafka)
     await this.checkIfDue(tables)
-  }
-
-  /** The event has a placeholder, because the row is gone by now, or will be read again. */
-  markPartial(record: SourceRecord, table: TableName): void {
-    Object.assign(record, { headers: [flagHeader(SUPERSEDED), ...(record.headers ?? [])] })
-    // A reader of the transactions' topic waits for each event that is counted there.
-    if (!this.#context.settings['provide.transaction.metadata']) this.#partial.set(record, table)
   }
 
   /** Checks the keys of a batch, and leaves out what a compacted topic must not get. */
@@ -135,17 +126,10 @@ export class TableTopics {
 
   #fits(record: SourceRecord): boolean {
     const table = this.#compacted.get(record.topic)
-    if (table === undefined) return true
+    if (table === undefined || record.key !== null) return true
     // Kafka would refuse the record each time.
-    if (record.key === null) this.#stale(table, 'has changes without a key (first give it a primary key)')
-    // After compaction, a placeholder would be all that the topic has of the value.
-    const partial = this.#partial.get(record)
-    if (partial)
-      this.#context.reportLoss(
-        `update of ${table}`,
-        `The topic ${record.topic} lacks an update of ${table}, because the row was deleted or migrated before the task could read its large values. Copies of the table are right, but a reader that needs each change has missed one. To prevent that, run this for the table and for any partition of it: ALTER TABLE ${sqlName(partial)} REPLICA IDENTITY FULL.`,
-      )
-    return record.key !== null && !partial
+    this.#stale(table, 'has changes without a key (first give it a primary key)')
+    return false
   }
 
   #compare(

@@ -1,6 +1,6 @@
 /** Compares the catalog with the stored states: at the start, by the clock, and when the slot names an unknown table or column. */
 import { CaptureError } from './advice.ts'
-import { allTables, type ListedTable, withoutDoubles } from './catalog.ts'
+import { addsGenerated, allTables, type ListedTable, withoutDoubles } from './catalog.ts'
 import { AND, type Drift } from './drift.ts'
 import { HiddenColumns } from './hidden-columns.ts'
 import { fullName, isCaptured, isSignalTable, topicOf } from './names.ts'
@@ -8,13 +8,23 @@ import type { Relation } from './pgoutput.ts'
 import {
   extendPublication,
   howToPublish,
+  isKeptUp,
   missingPublication,
   NO_TABLE,
   type Publication,
   publicationOf,
 } from './publication.ts'
 import type { Session } from './session.ts'
-import { type Context, isIncluded, ON_DRIFT, REPEATS_ROW, type Settings } from './settings.ts'
+import {
+  type Context,
+  isIncluded,
+  isInSnapshots,
+  ON_DRIFT,
+  readsUnsent,
+  REPEATS_ROW,
+  type Settings,
+  takesSnapshots,
+} from './settings.ts'
 import {
   afterUpgrade,
   changedColumns,
@@ -102,6 +112,10 @@ export class TableWatch {
     return this.#last.lsn
   }
 
+  get publication(): Publication {
+    return this.#last.publication
+  }
+
   /** The captured tables, as of the last look. */
   get tables(): Iterable<ListedTable> {
     return this.#listed.values()
@@ -130,7 +144,7 @@ export class TableWatch {
   async start(look: Look): Promise<void> {
     const { settings, log } = this.#context
     if (look.shapes.size === 0) log.warn(NO_TABLE)
-    if (!this.#minds) for (const text of this.#unpublished(look)) log.warn(text)
+    if (!this.#minds(look)) for (const text of this.#unpublished(look)) log.warn(text)
     await this.#compare(look)
     this.#dueMs = performance.now() + settings['table.poll.interval.ms']
   }
@@ -200,7 +214,7 @@ export class TableWatch {
     const { settings } = this.#context
     const { all, shapes, publication } = this.#last
     const repairs = settings[ON_DRIFT] === 'repair'
-    const texts = this.#minds ? this.#unpublished(this.#last) : []
+    const texts = this.#minds(this.#last) ? this.#unpublished(this.#last) : []
     if (repairs && publication.omits)
       texts.push(
         `The publication leaves out each ${publication.omits}. Run: ALTER PUBLICATION "${settings['publication.name']}" SET (publish = 'insert, update, delete, truncate')`,
@@ -227,10 +241,10 @@ export class TableWatch {
         table.published &&
         !table.hasColumnList &&
         !publication.hasGenerated &&
-        !(repairs && key)
+        !addsGenerated(table, settings)
       )
         texts.push(
-          `Changes of ${fullName(table)} lack the generated column ${generated.join(', ')}. Add it to column.exclude.list. Or set ${ON_DRIFT}=repair, which reads it by the primary key.`,
+          `Changes of ${fullName(table)} lack the generated column ${generated.join(', ')}. Add it to column.exclude.list. Or ${readsUnsent(settings) ? 'give the table a primary key without a generated column' : `remove ${ON_DRIFT}`}, so that the task reads it.`,
         )
     }
     this.#drift.show(texts)
@@ -244,11 +258,10 @@ export class TableWatch {
   }
 
   /** Without a list of tables, people choose the tables with their publication. */
-  get #minds(): boolean {
+  #minds({ publication }: Look): boolean {
     const { settings } = this.#context
-    const isChosen =
-      settings['table.include.list'] !== undefined || settings['publication.autocreate.mode'] === 'filtered'
-    return settings[ON_DRIFT] === 'repair' || (settings[ON_DRIFT] === 'warn' && isChosen)
+    const isChosen = settings['table.include.list'] !== undefined || isKeptUp(publication, settings)
+    return settings[ON_DRIFT] === 'repair' || (settings[ON_DRIFT] !== 'ignore' && isChosen)
   }
 
   #unpublished({ shapes, publication }: Look): string[] {
@@ -328,7 +341,11 @@ export class TableWatch {
       isYoung &&
       shape.files[listed.oid] === String(listed.oid) &&
       !shape.columns.some(({ isFilled }) => isFilled)
-    if (state || (!hasOnlyEvents && (isYoung || this.#takesSnapshots)))
+    const { settings } = this.#context
+    // Its first rows are changes that the slot lacks only because the task has published the table late.
+    const isLate = isYoung && !state && look.publication.isOwn && isKeptUp(look.publication, settings)
+    if (isLate) this.#states.beginReading(table)
+    else if (state || (!hasOnlyEvents && (isYoung || takesSnapshots(settings))))
       this.#readByItself(table, 'had rows before it was captured', look.lsn)
   }
 
@@ -366,9 +383,9 @@ export class TableWatch {
         : []
     this.#states.update(table, { shape })
     if (!now.membership) return
-    this.#noteNewColumn(table, before, now)
     const [stale, doubt, keys] = [whyStale(before, now), whyDoubtful(before, now), doubtfulKeys(before, now)]
     const columns = changedColumns(before, now).filter((name) => !keys.includes(name))
+    if (columns.length === 0 || !this.#drift.rereads(table)) this.#noteNewColumn(table, before, now)
     if (doubt) this.#drift.doubt(table, doubt, lsn)
     if (stale) this.#drift.stale(table, stale, lsn)
     // An earlier release has not stored the format of the keys, so the next record cannot show that it has changed.
@@ -380,7 +397,7 @@ export class TableWatch {
     if (mayHaveBeenUnlogged && !stale && !wasStale && !doubt) {
       const why = 'was UNLOGGED for a while, or rewritten as by VACUUM FULL or pg_repack'
       if (settings[ON_DRIFT] === 'repair') this.#drift.doubt(table, why, lsn)
-      else if (settings[ON_DRIFT] === 'warn')
+      else if (settings[ON_DRIFT] !== 'ignore')
         log.warn(
           `${table} ${why}. Only if rows changed while it was UNLOGGED, ${this.#drift.rebuildAdvice([table])}`,
         )
@@ -392,7 +409,10 @@ export class TableWatch {
       this.#readByItself(table, 'has changed while it was not published', lsn)
     if (columns.length > 0)
       this.#drift.lacks(table, `has other values in ${columns.join(', ')} after a migration`, lsn)
-    if (partitions && settings[ON_DRIFT] === 'repair')
+    if (
+      partitions &&
+      (settings[ON_DRIFT] === 'repair' || (partitions.isAttached && this.#drift.rereads(table)))
+    )
       this.#states.beginReading(table, null, partitions.filter)
     else if (partitions?.isAttached)
       this.#drift.lacks(table, 'has got the rows of an attached partition', lsn)
@@ -405,18 +425,14 @@ export class TableWatch {
     if (hasNoRecords || (read && !filter)) return
     this.#states.update(table, { newColumn: newest?.name ?? null })
     // An ordinary migration raises an alert only for those who have asked for exact copies.
-    if (newest && newest.name !== newColumn && this.#context.settings[ON_DRIFT] === 'warn')
+    if (newest && newest.name !== newColumn && ['reread', 'warn'].includes(this.#context.settings[ON_DRIFT]))
       this.#context.log.warn(this.#newColumnText(table, newest.name, now.key !== null))
-  }
-
-  get #takesSnapshots(): boolean {
-    return !['never', 'no_data'].includes(this.#context.settings['snapshot.mode'])
   }
 
   /** If the settings keep snapshots from the table, it has drift instead. */
   #readByItself(table: string, why: string, lsn: number): void {
     const { settings } = this.#context
-    const mayRead = this.#takesSnapshots && (settings['snapshot.include.collection.list']?.(table) ?? true)
+    const mayRead = isInSnapshots(settings, table)
     if (!mayRead) this.#drift.lacks(table, why, lsn)
     if (mayRead || settings[ON_DRIFT] === 'repair') this.#states.beginReading(table)
   }

@@ -25,6 +25,7 @@ export class Table {
   readonly #keys: readonly ColumnField[]
   readonly #values: readonly ColumnField[]
   readonly #required: readonly ColumnField[]
+  readonly #hasUniqueKey: boolean
   #looser: Table | undefined
 
   constructor(description: Description, context: Context) {
@@ -36,6 +37,7 @@ export class Table {
     this.topic = topicOf(settings, this.schema, this.name)
 
     const key = keyColumnsOf(description, settings)
+    this.#hasUniqueKey = description.key.length > 0 && description.key.every((name) => key.includes(name))
     const isInValue = ({ name, hiding }: Column): boolean =>
       !hiding?.isExcluded && isIncluded(settings, 'column', `${fullName(this)}.${name}`)
     this.usedColumns = description.columns.map((column) =>
@@ -107,6 +109,11 @@ export class Table {
   /** The fields for which Postgres has sent no value. */
   unsent(row: Row): ColumnField[] {
     return this.#values.filter(({ at }) => row[at] === undefined)
+  }
+
+  /** A key from `message.key.columns` may not be unique, and a unique index allows many rows with a null. */
+  mayShareKey(row: Row): boolean {
+    return this.#keys.length > 0 && (!this.#hasUniqueKey || this.#keys.some(({ at }) => row[at] === null))
   }
 
   keyOf(row: Row): Fields | null {

@@ -1,14 +1,17 @@
 /**
- * Reads from the table what a change lacks: a generated column, a large value without a placeholder, and with `repair` each large value.
+ * Reads from the table what a change lacks: a generated column, or a large value that gets no placeholder.
  * Such a value may be newer than its event. The later events of the row then follow.
  */
-import { escapeIdentifier, escapeLiteral } from 'pg'
+import { DatabaseError, escapeIdentifier, escapeLiteral } from 'pg'
 
+import { CaptureError, NOT_ALLOWED } from './advice.ts'
 import type { Catalog } from './catalog.ts'
 import type { LiveTables } from './live-tables.ts'
+import { sqlName } from './names.ts'
 import { type Message, newRowOf, type Row, type RowChange } from './pgoutput.ts'
+import { RecentRows } from './recent-rows.ts'
 import type { Session } from './session.ts'
-import { ON_DRIFT, type Settings } from './settings.ts'
+import { ON_DRIFT } from './settings.ts'
 import { fromOf, rowsOf } from './table-scan.ts'
 import type { Table } from './table.ts'
 
@@ -18,14 +21,27 @@ export class UnsentValues {
   readonly #session: Session
   readonly #live: LiveTables
   readonly #catalog: Catalog
-  readonly #repairs: boolean
-  readonly #tried = new WeakSet<RowChange>()
+  readonly #recent = new RecentRows()
+  /** The changes that `complete` has tried, each with the row that the slot has sent. */
+  readonly #tried = new WeakMap<RowChange, Row>()
 
-  constructor(session: Session, live: LiveTables, settings: Settings, catalog: Catalog) {
+  constructor(session: Session, live: LiveTables, catalog: Catalog) {
     this.#session = session
     this.#live = live
     this.#catalog = catalog
-    this.#repairs = settings[ON_DRIFT] === 'repair'
+  }
+
+  /** Call it for each change in turn. What the row's last change had wins over what `complete` has read ahead. */
+  recall(change: RowChange, table: Table): void {
+    const [former, sent] = [this.#recent.take(change, table), this.#tried.get(change) ?? change.after]
+    if (former && sent?.includes(undefined))
+      change.after = change.after!.map((text, at) =>
+        at < sent.length && sent[at] === undefined ? (former[at] ?? text) : text,
+      )
+  }
+
+  remember(change: RowChange, table: Table): void {
+    if (change.after) this.#recent.keep(newRowOf(change)!, table)
   }
 
   areNeeded(change: RowChange, table: Table): boolean {
@@ -37,7 +53,7 @@ export class UnsentValues {
   /** Whether the change still lacks a large value after `complete`. */
   isPartial(change: RowChange, table: Table): boolean {
     return (
-      this.#tried.has(change) && table.unsent(newRowOf(change)!).some(({ column }) => !column.isGenerated)
+      this.#tried.has(change) && this.#wanted(change, table).some((at) => !table.columns[at]!.isGenerated)
     )
   }
 
@@ -55,7 +71,7 @@ export class UnsentValues {
       )
         break
     }
-    for (const change of changes) this.#tried.add(change)
+    for (const change of changes) this.#tried.set(change, change.after!)
     const wanted = [...new Set(changes.flatMap((change) => this.#wanted(change, table)))]
     const namesOf = (indexes: readonly number[]): string =>
       indexes.map((at) => escapeIdentifier(table.columns[at]!.name)).join()
@@ -81,6 +97,12 @@ export class UnsentValues {
           }
       return undefined
     })
+    // Otherwise the topic would lose each such update.
+    if (failure instanceof DatabaseError && failure.code === NOT_ALLOWED)
+      throw new CaptureError(
+        `Postgres has not sent ${namesOf(wanted)} of ${sqlName(table)}, and database.user may not read it: ${failure.message}. Grant that user SELECT on all rows of the table. To write placeholders instead, set ${ON_DRIFT}=warn.`,
+        { cause: failure },
+      )
     return failure && `has values in ${namesOf(wanted)} that the task could not read (${failure.message})`
   }
 
@@ -88,7 +110,7 @@ export class UnsentValues {
   #wanted(change: RowChange, table: Table): number[] {
     return table
       .unsent(newRowOf(change)!)
-      .filter(({ column, hasPlaceholder }) => this.#repairs || column.isGenerated || !hasPlaceholder)
+      .filter(({ column, hasPlaceholder }) => column.isGenerated || !hasPlaceholder)
       .map(({ at }) => at)
   }
 }

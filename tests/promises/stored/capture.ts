@@ -19,6 +19,7 @@ export async function withDatabase(
       'database.password': server.password,
       'database.dbname': server.database,
       'topic.prefix': 'shop',
+      'publication.autocreate.mode': 'all_tables',
       'drift.handling.mode': 'repair',
     }
     await work(properties, server)

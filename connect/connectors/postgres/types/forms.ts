@@ -3,7 +3,7 @@ import type { Schema, Value } from '../../../plugin/data.ts'
 import { placeholderOf, uuidOf } from '../../unavailable-value.ts'
 import type { PostgresType } from '../catalog.ts'
 import { BYTES, enumOf, FLOAT64, INT32, INT64, named, optional, STRING, struct } from '../schemas.ts'
-import { ON_DRIFT, type Settings } from '../settings.ts'
+import { ON_DRIFT, ON_FAILURE, type Settings } from '../settings.ts'
 import { moneyForm, numericForm } from './decimals.ts'
 import { type Form, form, int64Of } from './form.ts'
 import {
@@ -38,10 +38,15 @@ export function formOf(
   if (element) return arrayForm(element, settings)
   if (labels) return text(enumOf(labels.join()))
   const digits = modifier < 0 ? 6 : modifier
-  const { 'time.precision.mode': times, 'decimal.handling.mode': decimals } = settings
+  const {
+    'time.precision.mode': times,
+    'decimal.handling.mode': decimals,
+    'interval.handling.mode': intervals,
+  } = settings
   // Debezium drops the first zeros of a varbit, the zone of a timetz, and the last zeros of a numeric.
   const isExact = settings[ON_DRIFT] === 'repair'
   if (isExact && (name === 'varbit' || name === 'timetz')) return text(STRING)
+  const isStrict = settings[ON_FAILURE] === 'fail'
   const forms: Readonly<Record<string, () => Form>> = {
     bool: () => BOOLEAN,
     int2: () => form({ type: 'int16' }, Number),
@@ -54,13 +59,20 @@ export function formOf(
     money: () => moneyForm(modifier, decimals),
     date: () => dateForm(times),
     time: () => timeForm(digits, times),
-    timetz: zonedTimeForm,
+    timetz: () => refusing(zonedTimeForm(), isStrict, /[+-](?!00$)/, 'Its time zone would be lost.'),
     timestamp: () => timestampForm(digits, times),
     timestamptz: () => zonedTimestampForm(digits),
-    interval: () => intervalForm(settings['interval.handling.mode']),
+    interval: () =>
+      refusing(
+        intervalForm(intervals),
+        isStrict && intervals === 'numeric',
+        /^P[^T]*[YM]/,
+        'Months and years have no length in microseconds, and need interval.handling.mode=string.',
+      ),
     bytea: () => binaryForm((hex) => Buffer.from(hex.slice(2), 'hex'), settings),
     bit: () => bitsForm(modifier),
-    varbit: () => bitsForm(modifier),
+    varbit: () =>
+      refusing(bitsForm(modifier), isStrict && modifier !== 1, /^0/, 'Its leading zeros would be lost.'),
     uuid: () => ({
       ...text(named('data.Uuid', STRING)),
       computed: '00000000-0000-0000-0000-000000000000',
@@ -78,11 +90,25 @@ export function formOf(
   return TEXTS.test(name) ? text(STRING) : undefined
 }
 
-/** A copy needs the text itself. Debezium writes its bytes. */
-export const unknownForm = (settings: Settings): Form =>
-  settings[ON_DRIFT] === 'repair'
-    ? formOf({ name: 'text', modifier: -1 }, settings)!
-    : binaryForm((text) => Buffer.from(text), settings)
+export const textForm = (settings: Settings): Form => formOf({ name: 'text', modifier: -1 }, settings)!
+
+/** A copy needs the text itself. Debezium writes its bytes, and a key must keep them. */
+export function unknownForm(settings: Settings, isKey: boolean): Form | undefined {
+  const asBytes = isKey || settings['include.unknown.datatypes']
+  if (asBytes === false) return undefined
+  return asBytes && settings[ON_DRIFT] !== 'repair'
+    ? binaryForm((text) => Buffer.from(text), settings)
+    : textForm(settings)
+}
+
+/** For a form that has only a near value for the texts that match. */
+function refusing(near: Form, isStrict: boolean, inexact: RegExp, why: string): Form {
+  const read = (text: string): Value => {
+    if (inexact.test(text)) throw new Error(why)
+    return near.read(text)
+  }
+  return isStrict ? { ...near, read } : near
+}
 
 export const binarySchema = (settings: Settings): Schema =>
   settings['binary.handling.mode'] === 'bytes' ? BYTES : STRING
@@ -148,7 +174,7 @@ function arrayForm(element: PostgresType, settings: Settings): Form | undefined 
   const read = (text: string): Value => {
     const list = text.slice(text.indexOf('{') + 1, -1)
     if (list.startsWith('{')) throw new Error('The array has more than one dimension.')
-    if (text.startsWith('[') && settings[ON_DRIFT] === 'repair')
+    if (text.startsWith('[') && (settings[ON_DRIFT] === 'repair' || settings[ON_FAILURE] === 'fail'))
       throw new Error('The first index of the array is not 1.')
     const texts = (list.match(ITEMS) ?? []).map(unquoted)
     if (element.labels && texts.includes(null)) throw new Error('The array of an enum has a null.')

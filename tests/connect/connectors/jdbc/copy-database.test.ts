@@ -85,7 +85,7 @@ await describeWith(postgres, 'a copy of a database', (programs) => {
       }
       await insert(0)
 
-      const { rest, output } = await scene.worker('standalone', CONVERTERS)
+      const { rest } = await scene.worker('standalone', CONVERTERS)
       const topic = `shop.public.${name}`
       await rest.put('shop', connectorOf(server, 'shop', { ...modes, 'schema.include.list': 'public' }))
       await scene.values(topic, ROWS)
@@ -122,7 +122,6 @@ await describeWith(postgres, 'a copy of a database', (programs) => {
         ...COLUMNS.map(([, created]) => created),
         'date',
       ])
-      expect(output()).toMatch(/WARN.*FOR ALL TABLES.*without a primary key/)
 
       await rest.put('hook', {
         'connector.class': 'HttpSinkConnector',

@@ -13,10 +13,13 @@ import { describeWith } from '../../../support/requires.ts'
 import { tempFolder } from '../../../support/temp-folder.ts'
 import { waitUntil } from '../../../support/wait-until.ts'
 import { driftCases } from './drift-cases.ts'
+import { defaultCases } from './default-cases.ts'
 import { connectorOf } from './scenario.ts'
 import { Task } from './task.ts'
 
 const newPath = tempFolder()
+/** The resolver reads it as 127.0.0.1, but the connector takes it for the name of another machine. */
+const REMOTE = 'LOCALHOST'
 const created = (from: number, to: number): string[] =>
   Array.from({ length: to - from + 1 }, (_unused, index) => `c ${from + index}`)
 
@@ -28,7 +31,7 @@ await describeWith(postgres, 'change capture', (programs) => {
   let count = 0
   const tasks: Task[] = []
 
-  const start = (more: Properties = {}, stored?: Position): Task => {
+  const start = (more: Properties = {}, stored?: Position | Position[]): Task => {
     tasks.push(new Task(connectorOf(server, name, { 'database.dbname': name, ...more }), stored))
     return tasks.at(-1)!
   }
@@ -47,7 +50,7 @@ await describeWith(postgres, 'change capture', (programs) => {
     (await server.query<{ it: string }>(`SELECT (${sql})::text AS it`))[0]!.it
 
   beforeAll(async () => {
-    const tls = await (await testAuthority()).issue('postgres')
+    const tls = await (await testAuthority()).issue('postgres', { addresses: ['localhost'] })
     writeFileSync(authority, tls.ca)
     server = await startPostgres(programs, { tls })
   }, 60_000)
@@ -82,11 +85,43 @@ await describeWith(postgres, 'change capture', (programs) => {
     await whileDown(() => execa('rm', ['-r', data]).then(() => execa('cp', ['-a', disk, data])))
     await db.query('INSERT INTO t SELECT generate_series(3, 5000)')
     await expect(start({}, after).take(1)).rejects.toThrow(/was restored.*snapshot.mode=when_needed/)
-    await start({ 'snapshot.mode': 'when_needed' }, after).streaming()
+    await start({ 'snapshot.mode': 'when_needed' }, second.positions).streaming()
     expect(tasks.at(-1)!.events.filter((event) => event.startsWith('r'))).toHaveLength(4999)
   }, 120_000)
 
   driftCases(() => server)
+  defaultCases(() => server)
+
+  test('a server on another machine must show a trusted certificate, and both advices connect', async () => {
+    const remote = { 'database.hostname': REMOTE }
+    const [, ca, key, value] = /Set (\S+) to the PEM file.* set (\S+)=(\w+)/.exec(
+      await start(remote).streaming().then(String, String),
+    )!
+    await stop(await start({ ...remote, [ca!]: authority }).streaming())
+    await stop(await start({ ...remote, [key!]: value! }).streaming())
+    const trusted = { [ca!]: authority, 'database.sslmode': 'verify-full' }
+    await expect(start({ ...trusted, 'database.hostname': '127.0.0.1' }).streaming()).rejects.toThrow(
+      'a name in its certificate',
+    )
+  })
+
+  test('a server on another machine without TLS is refused, and the advice connects', async () => {
+    const plain = await startPostgres(programs)
+    try {
+      const remote = {
+        'database.hostname': REMOTE,
+        'database.port': String(plain.port),
+        'database.dbname': plain.database,
+      }
+      const [, key, value] = /Turn on ssl.* set (\S+)=(\w+)/.exec(
+        await start(remote).streaming().then(String, String),
+      )!
+      expect((await start({ ...remote, [key!]: value! }).streaming()).position).toBeDefined()
+      await tasks.at(-1)!.stop()
+    } finally {
+      await plain.stop()
+    }
+  }, 60_000)
 
   test('the rows of all tables in a snapshot have one timestamp, so a join by time finds them', async () => {
     await db.query('INSERT INTO t SELECT generate_series(1, 600); CREATE TABLE u AS SELECT * FROM t')
@@ -215,7 +250,7 @@ await describeWith(postgres, 'change capture', (programs) => {
     const table = `"a""; DROP TABLE t; --'\\"`
     const text = 'tab\t line\n \\N \\'
     await db.query(
-      `CREATE TABLE ${table} ("x""y" text, __proto__ text); INSERT INTO ${table} VALUES ('${text}', 'p')`,
+      `CREATE TABLE ${table} ("x""y" text, __proto__ text); ALTER TABLE ${table} REPLICA IDENTITY FULL; INSERT INTO ${table} VALUES ('${text}', 'p')`,
     )
     const filtered = { 'publication.autocreate.mode': 'filtered', 'publication.name': `It's "a", b` }
     const task = await start({ ...filtered, 'table.exclude.list': 'public.t' }).streaming()
@@ -228,19 +263,18 @@ await describeWith(postgres, 'change capture', (programs) => {
   })
 
   test('changes keep their values and keys if a migration came after them', async () => {
-    const position = await stop(await start().streaming())
+    const all = { 'publication.autocreate.mode': 'all_tables' }
+    const position = await stop(await start(all).streaming())
     await db.query(`ALTER TABLE t ADD n int; INSERT INTO t VALUES (1); UPDATE t SET n = 5; ALTER TABLE t ALTER n SET NOT NULL;
       CREATE TYPE e AS ENUM ('a'); CREATE TABLE gone (k e PRIMARY KEY); INSERT INTO gone VALUES ('a'); DROP TABLE gone; DROP TYPE e`)
-    const task = start({}, position)
+    const task = start(all, position)
     expect(await task.take(3)).toEqual(['c 1,null', 'u 1,5', 'c a'])
     expect(task.records[2]!.key).toEqual({ k: 'a' })
   })
 
   test('a value that does not fit its schema names its column', async () => {
     await db.query(`ALTER TABLE t ADD n numeric(5,2); INSERT INTO t VALUES (1, 'NaN')`)
-    await expect(start({ 'event.converting.failure.handling.mode': 'fail' }).take(1)).rejects.toThrow(
-      /public.t.n .*decimal.handling.mode=string/,
-    )
+    await expect(start().take(1)).rejects.toThrow(/public.t.n .*decimal.handling.mode=string/)
   })
 
   test('a mask that cannot hide its column causes a warning', async () => {
@@ -265,9 +299,10 @@ await describeWith(postgres, 'change capture', (programs) => {
       expect(start(more).streaming()).rejects.toThrow(advice)
     await fails({ 'database.password': 'wrong' }, 'Check database.user and database.password.')
     await fails({ 'database.dbname': 'none' }, 'Check database.dbname.')
-    await fails({ 'database.sslmode': 'verify-full' }, 'Check database.sslmode')
+    await fails({ 'database.sslmode': 'verify-full' }, 'Set database.sslrootcert')
     await fails({ 'publication.autocreate.mode': 'disabled' }, 'Run: CREATE PUBLICATION')
     const app = {
+      'database.hostname': 'localhost',
       'database.user': 'app',
       'database.sslmode': 'verify-full',
       'database.sslrootcert': authority,
@@ -275,8 +310,9 @@ await describeWith(postgres, 'change capture', (programs) => {
     await db.query(`CREATE USER app PASSWORD '${server.password}'`)
     await fails(app, 'ALTER ROLE … REPLICATION')
     await db.query('ALTER ROLE app REPLICATION')
-    await fails(app, `Let a superuser run: CREATE PUBLICATION "${name}" FOR ALL TABLES`)
-    await db.query(`CREATE PUBLICATION ${name} FOR ALL TABLES`)
+    await db.query(/Let a superuser run: (.*)/.exec(await start(app).streaming().then(String, String))![1]!)
+    await db.query('CREATE TABLE other (id int PRIMARY KEY)')
+    Object.assign(app, { 'snapshot.include.collection.list': 'public.t' })
     await fails(app, 'SELECT on the table')
     await db.query('GRANT SELECT ON t TO app; ALTER TABLE t ENABLE ROW LEVEL SECURITY')
     await fails(app, 'BYPASSRLS')
@@ -295,8 +331,9 @@ await describeWith(postgres, 'change capture', (programs) => {
   })
 
   test('a silent server ends in a timeout', async () => {
-    const position = await stop(await start().streaming())
-    const task = await start({ 'database.query.timeout.ms': '1500' }, position).streaming()
+    const first = await start().streaming()
+    await stop(first)
+    const task = await start({ 'database.query.timeout.ms': '1500' }, first.positions).streaming()
     const pid = Number(
       await valueOf(`SELECT active_pid FROM pg_replication_slots WHERE slot_name = '${name}' AND active`),
     )

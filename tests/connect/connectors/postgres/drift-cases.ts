@@ -10,6 +10,7 @@ import { connectorOf } from './scenario.ts'
 import { Task } from './task.ts'
 
 const REPAIR = { 'drift.handling.mode': 'repair' }
+const WARN = { 'drift.handling.mode': 'warn' }
 const SWAP =
   'CREATE TABLE u (LIKE t INCLUDING ALL); INSERT INTO u VALUES (7, 0); DROP TABLE t; ALTER TABLE u RENAME TO t'
 const flagsOf = (task: Task): string => [...task.context.flags.values()].join('\n')
@@ -126,8 +127,8 @@ export function driftCases(serverOf: () => PostgresServer): void {
       ['ALTER TABLE t ALTER n TYPE int USING n * 2', 'r 1,10'],
       ['ALTER TABLE t DROP n, ADD n int', 'r 1,null'],
       ['ALTER TABLE t DROP n, ADD "N" int', 'r 1,null'],
-    ])('a migration causes a warning, and repair reads the rows: %s', async (sql, event) => {
-      const task = await (await after(sql)).streaming()
+    ])('a migration causes a warning with warn, and repair reads the rows: %s', async (sql, event) => {
+      const task = await (await after(sql, WARN)).streaming()
       expect(flagsOf(task)).toMatch(/public.t has other values in [smnN] /)
       expect(await start(REPAIR, await stop(task)).take(1)).toEqual([event])
     })
@@ -294,9 +295,9 @@ export function driftCases(serverOf: () => PostgresServer): void {
       await db.query(
         'CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE p1 PARTITION OF p DEFAULT',
       )
-      expect(flagsOf(await (await after(sql, { 'table.include.list': 'public.p' })).streaming())).toContain(
-        words,
-      )
+      expect(
+        flagsOf(await (await after(sql, { ...WARN, 'table.include.list': 'public.p' })).streaming()),
+      ).toContain(words)
     })
 
     test('rows that have passed a deferrable key on are read again', async () => {
@@ -441,7 +442,9 @@ export function driftCases(serverOf: () => PostgresServer): void {
       await db.query('ALTER TABLE t ADD at timestamp(3), ADD price numeric(9, 2)')
       const stored = await stop(await start().streaming())
       await db.query(sql)
-      expect(flagsOf(await start(more, stored).streaming())).toContain(`has other values in ${column} after`)
+      expect(flagsOf(await start({ ...WARN, ...more }, stored).streaming())).toContain(
+        `has other values in ${column} after`,
+      )
     })
 
     /** The offsets as release 0.4 has stored them. */
@@ -558,9 +561,9 @@ export function driftCases(serverOf: () => PostgresServer): void {
       await expect(start().take(1)).rejects.toThrow(`would share the topic ${name}.public.__`)
     })
 
-    test('a generated column causes a warning, and repair reads it', async () => {
+    test('a generated column causes a warning with warn, and repair reads it', async () => {
       await db.query('ALTER TABLE t ADD total int GENERATED ALWAYS AS (n * 10) STORED')
-      const task = await start().streaming()
+      const task = await start(WARN).streaming()
       expect(flagsOf(task)).toContain('lack the generated column total')
       const repairing = start(REPAIR, await stop(task))
       await db.query('INSERT INTO t VALUES (2, 7)')
@@ -571,7 +574,7 @@ export function driftCases(serverOf: () => PostgresServer): void {
       await db.query(
         `ALTER TABLE t ADD a numeric(3,1)[]; ALTER TABLE t ALTER a SET STORAGE EXTERNAL; UPDATE t SET a = array_fill(1.5, '{2000}')`,
       )
-      expect(await (await after('UPDATE t SET n = 6')).take(1)).toEqual([`u 1,6${',1.5'.repeat(2000)}`])
+      expect(await (await after('UPDATE t SET n = 6', WARN)).take(1)).toEqual([`u 1,6${',1.5'.repeat(2000)}`])
     })
 
     test('an incremental snapshot goes on after a restart, and no row of it is out of order', async () => {
@@ -604,7 +607,7 @@ export function driftCases(serverOf: () => PostgresServer): void {
 
     test("Debezium's signal reads the rows of a condition, and a table without a key", async () => {
       await db.query(
-        'CREATE TABLE signals (id text PRIMARY KEY, type text, data text); INSERT INTO t VALUES (2, 0); CREATE TABLE u AS SELECT 9',
+        'CREATE TABLE signals (id text PRIMARY KEY, type text, data text); INSERT INTO t VALUES (2, 0); CREATE TABLE u AS SELECT 9; ALTER TABLE u REPLICA IDENTITY FULL',
       )
       const task = await start({
         'signal.data.collection': 'public.signals',

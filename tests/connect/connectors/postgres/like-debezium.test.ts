@@ -13,6 +13,14 @@ import { CHANGES, connectorOf, TABLES, VARIANTS } from './scenario.ts'
 import { Task } from './task.ts'
 import type { TextRecord } from './topic-reader.ts'
 
+/** Debezium's behaviour, where our defaults differ. */
+const DEBEZIUM = {
+  'publication.autocreate.mode': 'all_tables',
+  'drift.handling.mode': 'warn',
+  'event.converting.failure.handling.mode': 'warn',
+  'include.unknown.datatypes': 'false',
+}
+
 /** What we write differently, as changes to the recordings. */
 const DIFFERENCES: Readonly<Record<string, (recording: string) => string>> = {
   // Debezium's snapshot has the rows of a partition twice: also under the parent, which never gets a change.
@@ -31,7 +39,7 @@ const DIFFERENCES: Readonly<Record<string, (recording: string) => string>> = {
   },
 }
 
-const json = jsonConverter.create(settingsOf(jsonConverter, {}), 'value')
+const json = jsonConverter.create(settingsOf(jsonConverter, { 'replace.null.with.default': 'true' }), 'value')
 const header = headerConverter.create({}, 'header')
 const text = (data: string | Uint8Array | null): string | null =>
   data === null ? null : Buffer.from(data).toString()
@@ -63,7 +71,7 @@ await describeWith(postgres, "Debezium's events", (programs) => {
     })
     await server.query(`${TABLES}; ALTER ROLE postgres SET TimeZone = 'Asia/Kolkata'`)
     for (const [name, more] of Object.entries(VARIANTS))
-      tasks.set(name, await new Task(connectorOf(server, name, more)).streaming())
+      tasks.set(name, await new Task(connectorOf(server, name, { ...DEBEZIUM, ...more })).streaming())
     for (const sql of CHANGES) await server.query(sql)
   }, 60_000)
 

@@ -1,6 +1,7 @@
 import { newestPostgres } from '../../../setup/newest-postgres.ts'
 import { type PostgresServer, startPostgres } from '../../../support/postgres.ts'
 import { describeWith } from '../../../support/requires.ts'
+import { defaultCases } from './default-cases.ts'
 import { driftCases } from './drift-cases.ts'
 
 await describeWith(newestPostgres, 'change capture from the newest Postgres', (programs) => {
@@ -8,4 +9,5 @@ await describeWith(newestPostgres, 'change capture from the newest Postgres', (p
   beforeAll(async () => void (server = await startPostgres(programs)), 120_000)
   afterAll(() => server.stop())
   driftCases(() => server)
+  defaultCases(() => server)
 })

@@ -193,7 +193,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
   }, 120_000)
 
   test.each<Properties>([
-    { 'drift.handling.mode': 'warn' },
+    { 'drift.handling.mode': 'reread' },
     { 'topic.creation.default.retention.ms': '3600000' },
     { 'message.key.columns': 'public.t:n' },
     { transforms: 'key', 'transforms.key.type': 'ValueToKey', 'transforms.key.fields': 'op' },
@@ -209,17 +209,6 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     },
     120_000,
   )
-
-  test('an update before a delete is marked if its topic gets the placeholder', async () => {
-    await start({ 'topic.creation.default.retention.ms': '-1' })
-    await db.query('UPDATE t SET n = 3; DELETE FROM t')
-    await scene.values(topic, 4)
-    expect(
-      (await recordsOf(scene.bootstrap, topic)).map(
-        ({ headers }) => headers[0]?.key === '__brokerkit.superseded',
-      ),
-    ).toEqual([false, true, false, false])
-  }, 120_000)
 
   test('an update before a delete that a compacted topic misses causes a warning, and its advice keeps the next one', async () => {
     await start()
@@ -448,7 +437,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
 
   test('it is not compacted if its key can be null', async () => {
     await db.query('ALTER TABLE t DROP CONSTRAINT t_pkey, ADD UNIQUE (n)')
-    await start()
+    await start({ 'publication.autocreate.mode': 'all_tables' })
     expect((await cleanupOf(scene.cluster, [topic])).get(topic)?.isCompacted).toBe(false)
   }, 120_000)
 

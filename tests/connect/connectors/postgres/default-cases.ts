@@ -1,0 +1,230 @@
+/** What the task does when nothing but the database is named. */
+import type { Client } from 'pg'
+
+import type { Position } from '../../../../connect/plugin/data.ts'
+import type { Properties } from '../../../../connect/plugin/settings.ts'
+import type { PostgresServer } from '../../../support/postgres.ts'
+import { waitUntil } from '../../../support/wait-until.ts'
+import { connectorOf } from './scenario.ts'
+import { Task } from './task.ts'
+
+const [X, Y] = ['x'.repeat(3000), 'y'.repeat(3000)]
+const LARGE = `ALTER TABLE t ADD body text; ALTER TABLE t ALTER body SET STORAGE EXTERNAL; UPDATE t SET body = '${X}'`
+const flagsOf = (task: Task): string => [...task.context.flags.values()].join('\n')
+const shortOf = (events: string[]): string[] => events.map((event) => event.replace(X, 'X').replace(Y, 'Y'))
+
+export function defaultCases(serverOf: () => PostgresServer): void {
+  describe('by default', () => {
+    let db: Client
+    let name: string
+    let count = 0
+    const tasks: Task[] = []
+
+    const start = (more: Properties = {}, stored: readonly Position[] = []): Task => {
+      const usual = { 'database.dbname': name, 'table.poll.interval.ms': '0' }
+      tasks.push(new Task(connectorOf(serverOf(), name, { ...usual, ...more }), stored))
+      return tasks.at(-1)!
+    }
+    const stop = async (task: Task): Promise<Position[]> => {
+      await task.stop()
+      const active = `SELECT FROM pg_replication_slots WHERE active AND slot_name = '${name}'`
+      await waitUntil(async () => (await db.query(active)).rowCount === 0, 'the slot is free')
+      return task.positions
+    }
+    /** Runs the SQL between the first snapshot and the next task. */
+    const after = async (sql: string, more: Properties = {}): Promise<Task> => {
+      const stored = await stop(await start(more).streaming())
+      await db.query(sql)
+      return start(more, stored)
+    }
+    const published = async (): Promise<string[]> =>
+      (
+        await db.query<{ it: string }>('SELECT tablename AS it FROM pg_publication_tables ORDER BY 1')
+      ).rows.map(({ it }) => it)
+
+    beforeEach(async () => {
+      name = `plain${(count += 1)}`
+      await serverOf().query(`CREATE DATABASE ${name}`)
+      db = await serverOf().connect(name)
+      await db.query('CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 5)')
+    })
+    afterEach(async () => {
+      for (const task of tasks.splice(0)) await task.stop()
+      await db.end()
+      const drop = `SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE database = '${name}'`
+      await waitUntil(
+        () =>
+          serverOf()
+            .query(drop)
+            .then(Boolean, () => false),
+        'the slots are dropped',
+      )
+    })
+
+    test('an update has its large value', async () => {
+      await db.query(LARGE)
+      expect(shortOf(await (await after('UPDATE t SET n = 6')).take(1))).toEqual(['u 1,6,X'])
+    })
+
+    test('a short-lived row has the large value of each moment', async () => {
+      await db.query(LARGE)
+      const task =
+        await after(`UPDATE t SET n = 6; INSERT INTO t VALUES (2, 0, '${X}'); UPDATE t SET n = 1 WHERE id = 2;
+        UPDATE t SET id = 3 WHERE id = 2; UPDATE t SET body = '${Y}' WHERE id = 3; UPDATE t SET n = 2 WHERE id = 3; DELETE FROM t WHERE id = 3`)
+      const events = shortOf(await task.take(10)).filter((event) => /^[cu]/.test(event))
+      expect([events, flagsOf(task)]).toEqual([
+        ['u 1,6,X', 'c 2,0,X', 'u 2,1,X', 'c 3,1,X', 'u 3,1,Y', 'u 3,2,Y'],
+        '',
+      ])
+    })
+
+    test('a remembered value does not outlast a migration', async () => {
+      await db.query(LARGE)
+      const task = await after(`UPDATE t SET body = '${X}'; ALTER TABLE t ALTER body TYPE text USING '${Y}';
+        ALTER TABLE t ALTER body SET STORAGE EXTERNAL; UPDATE t SET n = 6`)
+      expect(shortOf(await task.take(2)).slice(0, 2)).toEqual(['u 1,5,X', 'u 1,6,Y'])
+    })
+
+    test('an update whose large value is gone gets no event, and its transaction does not count it', async () => {
+      await db.query(LARGE)
+      const task = await after('UPDATE t SET n = 6; UPDATE t SET id = 2; DELETE FROM t', {
+        'provide.transaction.metadata': 'true',
+      })
+      await task.until(() =>
+        JSON.stringify(task.records.map(({ value }) => Object(value).status)).includes('END'),
+      )
+      expect(task.events.slice(1, -1)).toEqual(['d 1,null,null', 'tombstone', 'd 2,null,null', 'tombstone'])
+      expect(task.records.at(-1)!.value).toMatchObject({ event_count: 2 })
+      expect(flagsOf(task)).toMatch(/lacks an update of public.t.*REPLICA IDENTITY FULL/)
+    })
+
+    test('a user who may not read a large value stops the task, and both advices deliver the update', async () => {
+      await db.query(
+        `${LARGE}; CREATE USER ${name} REPLICATION PASSWORD '${serverOf().password}'; CREATE PUBLICATION ${name} FOR TABLE t`,
+      )
+      const more = { 'database.user': name, 'snapshot.mode': 'no_data' }
+      const failed = await after('UPDATE t SET n = 6', more)
+      const [, key, value] = /Grant that user SELECT.* set (\S+)=(\w+)/.exec(
+        await failed.take(1).then(String, String),
+      )!
+      const stored = await stop(failed)
+      const warning = start({ ...more, [key!]: value! }, stored)
+      expect(await warning.take(1)).toEqual(['u 1,6,__debezium_unavailable_value'])
+      await stop(warning)
+      await db.query(`GRANT SELECT ON t TO ${name}`)
+      expect(shortOf(await start(more, stored).take(1))).toEqual(['u 1,6,X'])
+    })
+
+    test('a generated column is read, and never has a placeholder', async () => {
+      await db.query('ALTER TABLE t ADD g text GENERATED ALWAYS AS (n::text) STORED')
+      const task = await after('UPDATE t SET n = 6; INSERT INTO t VALUES (2, 7); DELETE FROM t WHERE id = 2')
+      expect(await task.take(4)).toEqual(['u 1,6,6', 'c 2,7,null', 'd 2,null,null', 'tombstone'])
+    })
+
+    test.each([
+      ['ALTER TABLE t ADD s int DEFAULT 3', 'r 1,5,3'],
+      ['ALTER TABLE t ALTER n TYPE int USING n * 2', 'r 1,10'],
+    ])('the values of a migration arrive: %s', async (sql, event) => {
+      const task = await after(sql)
+      expect([await task.take(1), flagsOf(task)]).toEqual([[event], ''])
+    })
+
+    test('the values that warn has missed arrive', async () => {
+      const warning = await after('ALTER TABLE t ADD s int DEFAULT 3', { 'drift.handling.mode': 'warn' })
+      expect(await start({}, await stop(await warning.streaming())).take(1)).toEqual(['r 1,5,3'])
+    })
+
+    test.each<[string, Properties]>([
+      ['ALTER TABLE t DROP CONSTRAINT t_pkey, REPLICA IDENTITY FULL', {}],
+      ['SELECT', { 'snapshot.mode': 'no_data' }],
+    ])('no rows are repeated without a key or without snapshots: %s %j', async (sql, more) => {
+      await db.query(sql)
+      const task = await (await after('ALTER TABLE t ADD s int DEFAULT 3', more)).streaming()
+      expect(flagsOf(task)).toContain('has other values in s')
+      expect(task.positions.filter(({ offset }) => offset['read'])).toEqual([])
+    })
+
+    test.each([
+      ['TRUNCATE t', 'was truncated'],
+      ['ALTER TABLE t ALTER id TYPE bigint', 'has another key'],
+    ])('capture continues after %s', async (sql, words) => {
+      const task = await after(`${sql}; INSERT INTO t VALUES (2, 0)`)
+      await task.until(() => task.events.includes('c 2,0'))
+      await db.query('INSERT INTO t VALUES (3, 0)')
+      await task.until(() => task.events.includes('c 3,0'))
+      expect(flagsOf(task)).toContain(words)
+    })
+
+    test.each([
+      ['numeric(5,2)', 'NaN'],
+      ['int[]', '{{1,2},{3,4}}'],
+      ['int[]', '[0:1]={1,2}'],
+      ['interval', 'P1M'],
+      ['interval[]', '{P-1Y}'],
+      ['varbit', '0010'],
+      ['timetz', '10:00:00+02'],
+    ])('a %s of %s stops the task, and the advice delivers it', async (type, text) => {
+      await db.query(`ALTER TABLE t ADD v ${type}`)
+      const failed = await after(`UPDATE t SET v = '${text}'`)
+      const [, key, value] = /public.t.v does not fit.* as text.*? set (\S+)=(\S+)\. /.exec(
+        await failed.take(1).then(String, String),
+      )!
+      expect(failed.events).toEqual([])
+      expect((await start({ [key!]: value! }, await stop(failed)).take(1))[0]).toBe(`u 1,5,${text}`)
+    })
+
+    test('exact values keep the types of their fields, and an unknown type is text', async () => {
+      await db.query(
+        `ALTER TABLE t ADD i interval DEFAULT '1 day 1 minute', ADD z timetz DEFAULT '10:00+00', ADD c circle DEFAULT '<(0,0),1>'`,
+      )
+      expect(await start().take(1)).toEqual(['r 1,5,86460000000,10:00:00Z,<(0,0),1>'])
+    })
+
+    test.each<Properties>([
+      {},
+      { 'table.include.list': 'public.t' },
+      { 'publication.autocreate.mode': 'filtered' },
+    ])('the database refuses no update of a table without a key, with %j', async (more) => {
+      await db.query(`CREATE TABLE log AS SELECT 1 AS n; CREATE TABLE p (n int) PARTITION BY LIST (n); ALTER TABLE p REPLICA IDENTITY FULL;
+          CREATE TABLE p1 PARTITION OF p DEFAULT; INSERT INTO p VALUES (1)`)
+      const task = await start(more).streaming()
+      await db.query('UPDATE log SET n = 2; UPDATE p SET n = 2')
+      expect(await published()).toEqual(['t'])
+      expect(flagsOf(task).includes('no changes of public.log')).toBe(!more['table.include.list'])
+    })
+
+    test('a table without a key is captured after its advice', async () => {
+      await db.query('CREATE TABLE log (n int)')
+      const task = await start().streaming()
+      await db.query(`INSERT INTO log VALUES (7); ${/run: (.*)/.exec(flagsOf(task))![1]}`)
+      expect(await task.take(2)).toEqual(['r 1,5', 'r 7'])
+    })
+
+    test.each(['initial', 'no_data'])('a new table has all its rows, with snapshot.mode=%s', async (mode) => {
+      await db.query('DROP TABLE t')
+      const task = await after('CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (2)', {
+        'snapshot.mode': mode,
+      })
+      expect([await task.take(1), flagsOf(task)]).toEqual([['r 2'], ''])
+    })
+
+    test.each([
+      ['TABLE t', ['t']],
+      ['ALL TABLES', ['t', 'u']],
+    ])("somebody else's publication for %s stays as it is", async (tables, names) => {
+      await db.query(`CREATE PUBLICATION ${name} FOR ${tables}`)
+      const task = await after('CREATE TABLE u (id int PRIMARY KEY); INSERT INTO t VALUES (2, 0)')
+      expect([await task.take(1), await published()]).toEqual([['c 2,0'], names])
+    })
+
+    test('two connectors share a publication, which loses only an uncaptured table without a key', async () => {
+      await db.query('CREATE TABLE u (id int PRIMARY KEY)')
+      await start({ 'table.include.list': 'public.u', 'slot.name': `${name}_u` }).streaming()
+      const stored = await stop(await start({ 'table.include.list': 'public.t' }).streaming())
+      expect(await published()).toEqual(['t', 'u'])
+      await db.query('ALTER TABLE u DROP CONSTRAINT u_pkey')
+      await start({ 'table.include.list': 'public.t' }, stored).streaming()
+      expect(await published()).toEqual(['t'])
+    })
+  })
+}

@@ -1,0 +1,109 @@
+/** With no option set, the folded topic equals the table through updates, migrations and kills. */
+import { isDeepStrictEqual } from 'node:util'
+
+import { cleanupOf } from '../../../../connect/tasks/topic-cleanup.ts'
+import { postgres } from '../../../setup/postgres.ts'
+import { unpackFormerRelease } from '../../../support/former-release.ts'
+import { startPostgres } from '../../../support/postgres.ts'
+import { describeWith } from '../../../support/requires.ts'
+import { randomFrom } from '../../../support/seeded-random.ts'
+import { waitUntil } from '../../../support/wait-until.ts'
+import { WorkerScene } from '../../support/worker-scene.ts'
+import { connectorOf } from './scenario.ts'
+import { readTopics } from './topic-reader.ts'
+
+const TOPIC = 'shop.public.t'
+const PATIENCE_MS = 120_000
+const scene = new WorkerScene()
+
+await describeWith(postgres, 'change capture without options', (programs) => {
+  test('the folded topic equals the table, and stays a log of events', async () => {
+    const server = scene.keep(await startPostgres(programs))
+    await server.query(`CREATE TABLE t (id int PRIMARY KEY, n int DEFAULT 10, body text, twice int GENERATED ALWAYS AS (2 * id) STORED);
+      ALTER TABLE t ALTER body SET STORAGE EXTERNAL; INSERT INTO t SELECT id, NULL, repeat(md5(id::text), 80) FROM generate_series(1, 60) id;
+      CREATE TABLE log AS SELECT 1 AS n`)
+    const folded = new Map<number, object>()
+    let placeholders = 0
+    const stop = readTopics(scene.bootstrap, /shop\.public\.t/, ({ key, value }) => {
+      const { id } = (JSON.parse(key!) as { payload: { id: number } }).payload
+      const row = value && (JSON.parse(value) as { payload: { after: object | null } }).payload.after
+      if (row) folded.set(id, row)
+      else folded.delete(id)
+      if (value?.includes('unavailable_value')) placeholders += 1
+    })
+    scene.keep({ stop })
+
+    const random = randomFrom(7)
+    async function write(): Promise<void> {
+      for (let step = 0; step < 100; step += 1) {
+        const id = 1 + Math.floor(random() * 80)
+        const changes = [
+          `INSERT INTO t (id, body) VALUES (${id}, repeat(md5('${step}'), 80)) ON CONFLICT (id) DO UPDATE SET body = excluded.body`,
+          `UPDATE t SET n = ${step} WHERE id = ${id}`,
+          `UPDATE t SET n = NULL WHERE id = ${id}; UPDATE log SET n = ${step}`,
+          `UPDATE t SET id = (SELECT max(id) + 100 FROM t) WHERE id = ${id}`,
+          `UPDATE t SET n = 0 WHERE id = ${id}; DELETE FROM t WHERE id = ${id}`,
+        ]
+        await server.query(changes[Math.floor(random() * changes.length)]!)
+      }
+    }
+    async function expectEqual(): Promise<void> {
+      const table = await server.query('SELECT * FROM t ORDER BY id')
+      const rows = (): object[] => [...folded].sort(([a], [b]) => a - b).map(([, row]) => row)
+      await waitUntil(
+        () => isDeepStrictEqual(rows(), table),
+        'the topic equals the table',
+        PATIENCE_MS,
+      ).catch(() => {})
+      expect(rows()).toEqual(table)
+    }
+
+    // These two only shorten the wait after a kill.
+    const quick = { 'session.timeout.ms': '3000', 'scheduled.rebalance.max.delay.ms': '0' }
+    const first = await scene.process('distributed', quick)
+    await first.rest.put('shop', connectorOf(server, 'shop'))
+    await expectEqual()
+    await write()
+    await server.query(`ALTER TABLE t ADD state text DEFAULT 'new'`)
+    await write()
+    await first.stop('SIGKILL')
+    await write()
+    await server.query(
+      'ALTER TABLE t RENAME state TO status; ALTER TABLE t ALTER n TYPE bigint USING n + 1; ALTER TABLE t ALTER n TYPE int',
+    )
+    const second = await scene.process('distributed', quick)
+    await write()
+    await expectEqual()
+    expect(placeholders).toBe(0)
+    expect(await second.rest.tasks('shop')).toMatchObject([{ state: 'RUNNING' }])
+    expect((await cleanupOf(scene.cluster, [TOPIC])).get(TOPIC)?.isCompacted).toBe(false)
+  }, 400_000)
+
+  test('a connector of the last release continues with its slot, its publication and the schemas of its topic', async () => {
+    const server = scene.keep(await startPostgres(programs))
+    await server.query(`CREATE TABLE t (id int PRIMARY KEY, n int DEFAULT 1, i interval, z timetz, b varbit, d numeric, body text);
+      ALTER TABLE t ALTER body SET STORAGE EXTERNAL; INSERT INTO t VALUES (1, 1, '1 day', '1:00+00', '10', 1.50, repeat('x', 3000))`)
+    unpackFormerRelease(`${scene.folder}/release`)
+    const former = await scene.process(
+      'distributed',
+      { 'connector.isolation': 'none' },
+      `${scene.folder}/release`,
+    )
+    await former.rest.put('old', connectorOf(server, 'old'))
+    const isStored = async (): Promise<boolean> =>
+      JSON.stringify(await former.rest.call('GET', '/connectors/old/offsets')).includes('"read":null')
+    await waitUntil(isStored, 'the snapshot is stored', PATIENCE_MS)
+    await former.stop()
+    await server.query('UPDATE t SET n = 2')
+    const { rest } = await scene.worker('distributed')
+    const [read, updated] = (await scene.values('old.public.t', 2)).map(
+      (value) => JSON.parse(value) as { schema: object; payload: { after: object } },
+    )
+    expect(updated).toMatchObject({
+      schema: read!.schema,
+      payload: { op: 'u', after: { ...read!.payload.after, n: 2 } },
+    })
+    expect(JSON.stringify(await rest.tasks('old'))).not.toMatch(/warnings|trace/)
+    expect(await server.query('SELECT puballtables FROM pg_publication')).toEqual([{ puballtables: true }])
+  }, 400_000)
+})
