@@ -28,7 +28,7 @@ const OF_ALL = {
   ),
   'offset.flush.interval.ms': milliseconds(
     5000,
-    'How often tasks store their offsets. A crash repeats the records since then.',
+    'How often tasks store their offsets. Without exactly once, a crash repeats the records since then.',
   ),
   'plugin.path': setting.list({ default: '', doc: 'Files and folders with your own plugins.' }),
   'file.folders': setting.list({
@@ -121,8 +121,8 @@ const DISTRIBUTED = {
   'heartbeat.interval.ms': milliseconds(1000, 'How often the worker sends a heartbeat to the group.'),
   'rebalance.timeout.ms': milliseconds(60_000, 'How long the group waits for its workers in a rebalance.'),
   'exactly.once.source.support': setting.choice(['disabled', 'preparing', 'enabled'], {
-    default: 'disabled',
-    doc: 'With `enabled`, sources write records and offsets in one transaction.',
+    default: 'enabled',
+    doc: 'With `enabled`, sources write records and offsets in one transaction. Otherwise a crash repeats records.',
   }),
 }
 

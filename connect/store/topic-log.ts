@@ -41,7 +41,7 @@ export class TopicLog implements Log {
     this.#cluster = cluster
     this.#topic = topic
     this.#warn = warn
-    this.#consumer = new Consumer(cluster, { autoOffsetReset: 'earliest', readCommitted: true })
+    this.#consumer = new Consumer(cluster)
     this.#producer = new Producer(cluster, {
       allowAutoCreateTopics: false,
       deliveryTimeoutMs: WRITE_TIMEOUT_MS,

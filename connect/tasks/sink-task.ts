@@ -27,6 +27,8 @@ const TICK_MS = 1000
 /** The group has taken a commit so recently that no other task can have the partitions. */
 const LEASE_MS = 500
 const MiB = 2 ** 20
+/** In the metadata of commits, if the destination stores the offsets too. */
+const STORED_MARK = 'stored '
 
 const writtenText = (offset: number | undefined): string => (offset === undefined ? '' : `written=${offset} `)
 
@@ -56,6 +58,7 @@ class SinkTask {
   #rejections: Promise<void>[] = []
   #maxRecords = Infinity
   #hasMoved = false
+  #mark = ''
   /** By the wall clock, which also runs while the machine is suspended. */
   #ownedMs = 0
 
@@ -70,8 +73,6 @@ class SinkTask {
     this.#sessionMs = options.sessionTimeoutMs ?? Math.max(15_000, 3 * (options.heartbeatIntervalMs ?? 0))
     this.#consumer = new Consumer(cluster, {
       groupId: clients.groupId,
-      autoOffsetReset: 'earliest',
-      readCommitted: true,
       assignors: [cooperativeStickyAssignor],
       heartbeatIntervalMs: 1000,
       sessionTimeoutMs: this.#sessionMs,
@@ -104,6 +105,7 @@ class SinkTask {
         checkOwner,
       })
       this.#maxRecords = writer.firstBatchRecords ?? Infinity
+      if (writer.storesOffsets) this.#mark = STORED_MARK
       if (writer.needsWholeTopics && order.task.index === 0) await this.#checkFormerTopics()
       if (writer.appliesDeletes)
         this.#deletes = new MissedDeletes(this.#cluster, health, (text) => link.log('WARN', text))
@@ -135,11 +137,16 @@ class SinkTask {
         if (partitions.length === 0 || !(writer.assigned || writer.appliesDeletes)) return
         await this.#cluster.metadata([...new Set(partitions.map(({ topic }) => topic))])
         const committed = await this.#consumer.committed(partitions)
-        const groupOffsets = new Map(committed.map((one) => [partitionName(one), one.offset]))
+        const commits = new Map(committed.map((one) => [partitionName(one), one]))
         const assigned = partitions.map((one) => {
           const known = this.#cluster.topic(one.topic)
-          const groupOffset = writer.needsWholeTopics ? groupOffsets.get(partitionName(one)) : undefined
-          return { ...one, topicId: known?.errorCode ? undefined : known?.topicId, groupOffset }
+          const commit = commits.get(partitionName(one))
+          return {
+            ...one,
+            topicId: known?.errorCode ? undefined : known?.topicId,
+            groupOffset: writer.needsWholeTopics ? commit?.offset : undefined,
+            hasForeignCommit: commit !== undefined && !commit.metadata?.includes(STORED_MARK),
+          }
         })
         for (const { topic, topicId } of writer.needsWholeTopics ? assigned : [])
           if (topicId && !this.#wholeTopics.has(topic)) this.#wholeTopics.set(topic, topicId)
@@ -284,6 +291,9 @@ class SinkTask {
     // These offsets are no progress.
     for (const name of firsts.map(partitionName))
       if (!this.#committed.has(name)) this.#committed.set(name, this.#safe.get(name)!.offset)
+    // Without a lease, `#checkOwner` commits. So the group has the mark before the destination has a record.
+    if (writer.storesOffsets && firsts.some((first) => !this.#committedMetadata.has(partitionName(first))))
+      this.#ownedMs = 0
     try {
       using _ = this.#watchFreezes(writer, firsts)
       await this.#write(writer)
@@ -418,7 +428,7 @@ class SinkTask {
   }
 
   #metadataOf(name: string): string {
-    return writtenText(this.#written.get(name)) + (this.#deletes?.metadataOf(name) ?? '')
+    return writtenText(this.#written.get(name)) + this.#mark + (this.#deletes?.metadataOf(name) ?? '')
   }
 
   /** A static member stays in its group when it closes. A failed task makes use of that, but a stopped task must go. */

@@ -23,6 +23,7 @@ import { messageOf } from './order.ts'
 import type { Encoded } from './pipeline.ts'
 import { TaskTopics } from './source-topics.ts'
 import { contextOf, sentence, type TaskParts } from './task-parts.ts'
+import { AT_LEAST_ONCE, checkSameCluster, preparingTransactions } from './transactions.ts'
 
 const TRANSACTION_MS = 100
 const BUFFER_BYTES = 8 * 2 ** 20
@@ -44,12 +45,13 @@ const REFUSALS = new Set([
 ])
 
 export async function runSource(source: Source, parts: TaskParts): Promise<void> {
-  const { clients } = parts
-  await new SourceTask(
-    parts,
-    await clients.connect('producer'),
-    await clients.connect('producer', 'admin'),
-  ).run(source)
+  const { clients, order } = parts
+  const [cluster, admin] = [await clients.connect('producer'), await clients.connect('producer', 'admin')]
+  const create = (): SourceTask => new SourceTask(parts, cluster, admin)
+  if (!order.transactions) return create().run(source)
+  if (clients.keysOf('producer')['bootstrap.servers'] !== order.workerProperties['bootstrap.servers'])
+    await preparingTransactions(order, () => checkSameCluster(cluster, order))
+  await (await preparingTransactions(order, create)).run(source)
 }
 
 class SourceTask {
@@ -105,7 +107,7 @@ class SourceTask {
     const { order, link, over } = this.#parts
     const graceMs = order.worker['task.shutdown.graceful.timeout.ms']
     // The former owner of this task must be fenced before its offsets are read.
-    if (order.transactions) await this.#producer.init()
+    if (order.transactions) await preparingTransactions(order, () => this.#producer.init())
     const offsets = new SourceOffsets(order.connector, await link.readOffsets())
     if (this.#signal.aborted) return
     using _ = (this.#freezes = this.#watchFreezes(source))
@@ -140,7 +142,7 @@ class SourceTask {
       if (this.#counts.written > this.#counts.flushed)
         health.reportLoss(
           'freeze',
-          `${stood} while it was sending records. If another worker took over, the topics may have old records after newer records. Let the source read its data again. To rule this out, give the workers exactly.once.source.support=enabled.`,
+          `${stood} while it was sending records. If another worker took over, the topics may have old records after newer records. Let the source read its data again. To rule this out, remove exactly.once.source.support from the workers.`,
         )
       // Any other source may be unable to read dropped records again.
       if (!source.isExact?.(settingsOf(source, order.properties))) return
@@ -324,7 +326,12 @@ class SourceTask {
 
   #onRefused(error: KafkaError, { topic }: ProducerRecord): void {
     if (this.#hasGap) return void (this.#counts.written -= 1)
-    const message = `Kafka has not accepted a record for the topic ${topic}: ${error.message}`
+    const lacksOffsets =
+      topic === this.#parts.order.transactions?.offsetsTopic && error.error === 'TOPIC_AUTHORIZATION_FAILED'
+    const advice = lacksOffsets
+      ? ` The source stores its offsets there, so grant Write on that topic to the user of its producer. ${AT_LEAST_ONCE}`
+      : ''
+    const message = `Kafka has not accepted a record for the topic ${topic}: ${error.message}${advice}`
     const isRefusal = REFUSALS.has(error.error)
     try {
       if (!isRefusal || this.#parts.order.transactions)

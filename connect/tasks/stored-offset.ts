@@ -15,7 +15,7 @@ export async function lastRecordOf(
   const [end] = await listOffsets(cluster, [{ topic, partition, timestamp: LATEST }], { signal })
   if (end!.error) throw end!.error
   if (end!.offset < offset) return 'other'
-  const consumer = new Consumer(cluster, { autoOffsetReset: 'earliest', readCommitted: false })
+  const consumer = new Consumer(cluster, { readCommitted: false })
   try {
     consumer.assign([{ topic, partition }])
     consumer.seek({ topic, partition }, offset - 1)

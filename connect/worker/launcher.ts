@@ -12,6 +12,7 @@ import type { StoredConnector } from '../store/configs.ts'
 import { Clients } from '../tasks/clients.ts'
 import { ConnectorProcess } from '../tasks/connector-process.ts'
 import { type RunTask, type TaskOrder, traceOf, type WorkerLink } from '../tasks/order.ts'
+import { preparingTransactions } from '../tasks/transactions.ts'
 import { TaskHealth } from './task-health.ts'
 import type { WorkerParts } from './worker-parts.ts'
 
@@ -76,7 +77,7 @@ export class Launcher {
       const ids = Array.from({ length: former?.['task-count'] ?? 0 }, (_, index) =>
         transactionalIdOf(config, name, index),
       )
-      await Promise.all(ids.map((id) => fenceProducer(cluster, id)))
+      await preparingTransactions(order, () => Promise.all(ids.map((id) => fenceProducer(cluster, id))))
     } finally {
       clients.close()
     }

@@ -61,7 +61,7 @@ await describeWith(hostsWithEtcd, 'connectors on three hosts', (needed) => {
       },
       connect: {
         plugins: pluginFolder(newPath('plugins')),
-        settings: { 'exactly.once.source.support': 'enabled', 'offset.storage.partitions': 2 },
+        settings: { 'offset.storage.partitions': 2 },
       },
       connectors: { counter: COUNTER, archive: ARCHIVE },
     }

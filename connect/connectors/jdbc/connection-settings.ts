@@ -20,6 +20,9 @@ export const CONNECTION = {
 
 export type ConnectionSettings = ValuesOf<typeof CONNECTION>
 
+/** The sink keeps its offsets there, so the source reads it only if it is named. */
+export const OFFSETS_TABLE = 'connect_sink_offsets'
+
 export const IGNORED = ['connection.attempts', 'connection.backoff.ms', 'dialect.name']
 
 const IN_URL = { advice: 'Make it a parameter of connection.url.' }

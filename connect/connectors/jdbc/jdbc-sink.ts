@@ -1,7 +1,7 @@
 /** Writes records as rows, with the keys of Confluent's connector. */
 import { defineSink } from '../../plugin/plugins.ts'
 import { IGNORED, problemsOf, REFUSED } from './connection-settings.ts'
-import { SETTINGS } from './sink/settings.ts'
+import { isExactlyOnce, SETTINGS } from './sink/settings.ts'
 
 export const jdbcSink = defineSink<typeof SETTINGS>({
   name: 'io.confluent.connect.jdbc.JdbcSinkConnector',
@@ -45,7 +45,7 @@ export const jdbcSink = defineSink<typeof SETTINGS>({
   },
   open: async (context) => (await import('./sink/writer.ts')).openWriter(context),
   async forgetOffsets(context, partitions) {
-    if (context.settings['exactly.once'])
+    if (isExactlyOnce(context.settings))
       await (await import('./sink/stored-offsets.ts')).forgetOffsets(context, partitions)
   },
 })

@@ -39,7 +39,7 @@ function comparable(name: string, { status, body }: Answer): Answer {
 }
 
 test("the answers and the three topics are those of Kafka's worker", async () => {
-  const { rest, output } = await scene.worker('distributed')
+  const { rest, output } = await scene.worker('distributed', { 'exactly.once.source.support': 'disabled' })
   // Java's connector ignores the checksum in the offset of a file.
   const ours = JSON.parse(
     JSON.stringify(await makeCalls(rest, scene.bootstrap, scene.folder)),

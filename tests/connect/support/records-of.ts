@@ -3,11 +3,7 @@ import { Cluster, type ConsumedRecord, Consumer } from '../../../client/api.ts'
 /** All committed records that a topic has now. A missing topic has none. */
 export async function recordsOf(bootstrap: string, topic: string): Promise<ConsumedRecord[]> {
   const cluster = new Cluster({ bootstrap })
-  const consumer = new Consumer(cluster, {
-    autoOffsetReset: 'earliest',
-    readCommitted: true,
-    fetchMaxWaitMs: 10,
-  })
+  const consumer = new Consumer(cluster, { fetchMaxWaitMs: 10 })
   const records = []
   try {
     const { partitions } = (await cluster.metadata([topic])).topics[0]!

@@ -46,7 +46,11 @@ test('a source that wakes drops what it has read, and warns of the records that 
       yield { topic, value: 'stale' }
     },
   })
-  const { rest } = await scene.worker('distributed', workersOf('sources'), [plugin])
+  const { rest } = await scene.worker(
+    'distributed',
+    { ...workersOf('sources'), 'exactly.once.source.support': 'disabled' },
+    [plugin],
+  )
   await rest.put('sleepy', { 'connector.class': 'Sleepy', ...AS_TEXT })
   await scene.values('sleepy', 1)
   freeze()

@@ -48,7 +48,7 @@ test('workers share the tasks, move only as many as they must, and never run one
 })
 
 test("a dead task's open transaction holds up neither the next worker nor the next task", async () => {
-  const settings = { 'group.id': 'open', 'exactly.once.source.support': 'enabled' }
+  const settings = { 'group.id': 'open' }
   const one = defineSource({
     name: 'One',
     async *read({ offsets }) {

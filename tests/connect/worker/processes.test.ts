@@ -167,7 +167,6 @@ test('sources write exactly once through kills, a frozen worker, a restart of Ka
           },
         })`,
     }),
-    'exactly.once.source.support': 'enabled',
     'session.timeout.ms': '3000',
   }
   const start = () => scene.process('distributed', settings)

@@ -61,6 +61,10 @@ export class Database {
     this.#signal = signal
   }
 
+  get user(): string {
+    return this.#login.user
+  }
+
   quote(...path: readonly string[]): string {
     return path.map((name) => this.dialect.quote(name)).join('.')
   }

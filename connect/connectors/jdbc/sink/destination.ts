@@ -20,7 +20,7 @@ import {
   withLongNumbersQuoted,
 } from './fit.ts'
 import { parameterOf } from './parameters.ts'
-import { isCopy, type SETTINGS, type SinkSettings } from './settings.ts'
+import { AT_LEAST_ONCE, isExactlyOnce, isCopy, type SETTINGS, type SinkSettings } from './settings.ts'
 import type { Change, Shape } from './statements.ts'
 
 type KeyColumn = { readonly isKey: true; readonly length: number | undefined }
@@ -402,9 +402,9 @@ export class Destination {
       trigger &&
         `The trigger ${trigger} of ${this.#name} may change the rows of the copy. If you want the trigger, set auto.create=false. Otherwise drop it, and ${READ_AGAIN}.`,
     )
-    if (this.#table?.canRollBack === false && settings['exactly.once'])
+    if (this.#table?.canRollBack === false && isExactlyOnce(settings))
       throw new Error(
-        `exactly.once needs a table with transactions. Run: ALTER TABLE ${this.#name} ENGINE=InnoDB`,
+        `Writing exactly once needs a table with transactions. ${AT_LEAST_ONCE} Otherwise run: ALTER TABLE ${this.#name} ENGINE=InnoDB`,
       )
     return this.#table !== undefined
   }

@@ -1,7 +1,7 @@
 /** The keys of the sink. */
 import { setting, type ValuesOf } from '../../../plugin/settings.ts'
 import { PLACEHOLDER } from '../../unavailable-value.ts'
-import { CONNECTION } from '../connection-settings.ts'
+import { CONNECTION, OFFSETS_TABLE } from '../connection-settings.ts'
 
 function tablesByTopic(text: string): Map<string, string> {
   return new Map(
@@ -90,11 +90,11 @@ export const SETTINGS = {
   }),
   'batch.size': setting.integer({ default: 3000, doc: 'The maximum number of rows in one statement.' }),
   'exactly.once': setting.boolean({
-    default: false,
-    doc: 'Stores the offsets in the database, in one transaction with the rows (only in brokerkit).',
+    optional: true,
+    doc: 'Stores the offsets in the database, in one transaction with the rows; unset, the sink does so for inserts (only in brokerkit).',
   }),
   'exactly.once.table': setting.text({
-    default: 'connect_sink_offsets',
+    default: OFFSETS_TABLE,
     doc: 'The table for those offsets, which connectors may share.',
   }),
 }
@@ -104,3 +104,9 @@ export type SinkSettings = ValuesOf<typeof SETTINGS>
 /** Whether the sink keeps a copy of tables, and so needs each record of its topics. */
 export const isCopy = (settings: SinkSettings): boolean =>
   settings['auto.create'] && settings['delete.enabled']
+
+/** An upsert or update that is repeated changes nothing. */
+export const isExactlyOnce = (settings: SinkSettings): boolean =>
+  settings['exactly.once'] ?? ['insert', 'multi'].includes(settings['insert.mode'])
+
+export const AT_LEAST_ONCE = 'To accept repeated rows after a crash instead, set exactly.once=false.'

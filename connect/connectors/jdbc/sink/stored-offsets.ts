@@ -3,19 +3,24 @@
  *
  * A task that gets a partition first writes its own id into that row. A transaction first locks the row and checks the id. So a
  * former owner either commits before the new one reads the offset, or fails. The timestamp of the last record follows the id.
+ *
+ * A third word says that the group's commits were marked when the offset was written. If the latest commit lacks the mark, a tool or a
+ * sink without this table has moved the group since then, and the group's offset counts.
  */
 import { REFILL_COPY } from '../../../plugin/advice.ts'
 import { randomUUID } from 'node:crypto'
 
 import type { SinkRecord, TopicPartition } from '../../../plugin/data.ts'
 import type { AssignedPartition, StoredOffset, TaskContext } from '../../../plugin/plugins.ts'
-import { Database } from '../database/database.ts'
-import { isCopy, type SETTINGS } from './settings.ts'
+import { Database, isFailure } from '../database/database.ts'
+import { AT_LEAST_ONCE, isCopy, type SETTINGS } from './settings.ts'
 import { type Shape, statementOf } from './statements.ts'
 
 type Context = TaskContext<typeof SETTINGS>
 
 const KEYS = ['connector', 'topic', 'kafka_partition']
+
+const MARKED = 'marked'
 
 const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
 
@@ -25,6 +30,7 @@ export class StoredOffsets {
   readonly #path: readonly string[]
   readonly #table: string
   readonly #purpose: string
+  readonly #grant: string
   readonly #owner = randomUUID()
   /** What this task has last committed, by the name of the partition. */
   readonly #written = new Map<string, number>()
@@ -35,19 +41,29 @@ export class StoredOffsets {
     this.#path = context.settings['exactly.once.table'].split('.')
     this.#table = database.quote(...this.#path)
     this.#purpose = `keep the offsets of exactly.once in ${this.#table}`
+    this.#grant = `GRANT SELECT, INSERT, UPDATE, DELETE ON ${this.#table} TO ${database.quote(database.user)}`
   }
 
   async claim(partitions: readonly AssignedPartition[]): Promise<StoredOffset[]> {
-    if (!(await this.#exists())) await this.#create()
+    try {
+      if (!(await this.#exists())) await this.#create()
+      return await this.#claim(partitions)
+    } catch (cause) {
+      if (!isFailure(cause, 'right')) throw cause
+      throw new Error(`${cause.message} ${AT_LEAST_ONCE} Otherwise run: ${this.#grant}`, { cause })
+    }
+  }
+
+  async #claim(partitions: readonly AssignedPartition[]): Promise<StoredOffset[]> {
     const origins: StoredOffset[] = []
     await this.#database.query(this.#purpose, this.#database.dialect.begin)
     for (const claimed of partitions) {
-      const { topic, partition, topicId, groupOffset } = claimed
+      const { topic, partition, topicId, groupOffset, hasForeignCommit } = claimed
       this.#written.delete(nameOf(claimed))
       await this.#set('upsert', claimed, {})
       const [former, offset, storedId] = await this.#lock(claimed)
-      const timestamp = former?.split(' ')[1]
-      await this.#set('update', claimed, { owner: [this.#owner, timestamp].join(' ') })
+      const [, timestamp, mark] = former?.split(' ') ?? []
+      await this.#set('update', claimed, { owner: [this.#owner, timestamp, mark].join(' ') })
       const isNewTopic = Boolean(storedId && topicId && storedId !== topicId)
       if (isNewTopic) this.#warnOfNewTopic(topic)
       if (!former && groupOffset)
@@ -55,9 +71,8 @@ export class StoredOffsets {
           this.#table,
           `The sink has read ${topic} before, but ${this.#table} has no offset for it. That is harmless if you have just turned exactly.once on. If the database is new or was emptied, it lacks the earlier rows. Then let the source read all tables again (POST /connectors/SOURCE/snapshot?table=*).`,
         )
-      const next = isNewTopic ? null : offset
-      if (topicId && topicId !== storedId)
-        await this.#set('update', claimed, { topic_id: topicId, next_offset: next ?? null })
+      const next = isNewTopic || (hasForeignCommit && mark === MARKED) ? null : (offset ?? null)
+      await this.#set('update', claimed, { topic_id: topicId ?? storedId ?? null, next_offset: next })
       if (next)
         origins.push({
           topic,
@@ -85,7 +100,7 @@ export class StoredOffsets {
       if (wentBack) this.#warnOfNewTopic(last.topic)
       await this.#set('update', last, {
         next_offset: String(last.offset + 1),
-        owner: [this.#owner, last.timestamp].join(' '),
+        owner: [this.#owner, last.timestamp, MARKED].join(' '),
         ...(wentBack && { topic_id: null }),
       })
     }
@@ -143,7 +158,10 @@ export class StoredOffsets {
     await this.#database.query(this.#purpose, sql).catch(async (cause: Error) => {
       // Another task may have been faster.
       if (!(await this.#exists()))
-        throw new Error(`${cause.message} You can also create the table yourself: ${sql}`, { cause })
+        throw new Error(
+          `${cause.message} ${AT_LEAST_ONCE} You can also create the table yourself: ${sql}; ${this.#grant}`,
+          { cause },
+        )
     })
   }
 

@@ -7,7 +7,7 @@ import { Database, isFailure, type SqlError } from '../database/database.ts'
 import { Destination, isTolerant } from './destination.ts'
 import { BadRecord, WrongTable } from './entries.ts'
 import { MissingFields } from './missing-fields.ts'
-import { isCopy, type SETTINGS } from './settings.ts'
+import { isCopy, isExactlyOnce, type SETTINGS } from './settings.ts'
 import { type Change, runsOf, type Shape, statementOf } from './statements.ts'
 import { StoredOffsets } from './stored-offsets.ts'
 
@@ -32,7 +32,7 @@ class Refused extends Error {
 
 export async function openWriter(context: Context): Promise<SinkWriter> {
   const database = await Database.open(context.settings, 'sink', context.signal)
-  const offsets = context.settings['exactly.once'] ? new StoredOffsets(database, context) : undefined
+  const offsets = isExactlyOnce(context.settings) ? new StoredOffsets(database, context) : undefined
   if (context.settings['connection.url'].system === 'mysql' && context.settings['insert.mode'] === 'upsert')
     await database.query('keep 0 as a key', "SET sql_mode = CONCAT(@@sql_mode, ',NO_AUTO_VALUE_ON_ZERO')")
   const missingFields = new MissingFields(database, context)
@@ -90,6 +90,7 @@ export async function openWriter(context: Context): Promise<SinkWriter> {
       return starts
     },
     write: writeWhatFits,
+    storesOffsets: offsets !== undefined,
     needsWholeTopics: isCopy(context.settings),
     appliesDeletes: context.settings['delete.enabled'],
     async tick() {

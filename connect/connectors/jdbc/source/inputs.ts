@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 
 import type { Flat } from '../../../plugin/data.ts'
+import { OFFSETS_TABLE } from '../connection-settings.ts'
 import type { Database } from '../database/database.ts'
 import { queryOf, type SourceSettings } from './settings.ts'
 
@@ -45,7 +46,9 @@ export async function findInputs(
     }))
     .filter(
       (input) =>
-        (wanted.length === 0 || wanted.some((name) => isCalled(input, name))) &&
+        (wanted.length === 0
+          ? !isCalled(input, OFFSETS_TABLE)
+          : wanted.some((name) => isCalled(input, name))) &&
         (included.length === 0 || included.some((pattern) => pattern.matches(input.name))) &&
         !settings['table.blacklist'].some((name) => isCalled(input, name)) &&
         !settings['table.exclude.list'].some((pattern) => pattern.matches(input.name)),

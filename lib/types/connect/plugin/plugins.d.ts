@@ -124,6 +124,8 @@ export interface AssignedPartition extends TopicPartition {
     readonly topicId?: string | undefined;
     /** The offset that the group has committed. Only a writer with `needsWholeTopics` gets it. */
     readonly groupOffset?: number | undefined;
+    /** The group's offset comes from a tool, or from a sink without `storesOffsets`. Stored offsets may be outdated then. */
+    readonly hasForeignCommit?: boolean;
 }
 export interface StoredOffset extends TopicPartition {
     readonly offset: number;
@@ -138,6 +140,8 @@ export interface SinkWriter {
     readonly takesLateWrites?: boolean;
     /** The destination is a copy. A topic that has lost its first records before the first start gets a warning. */
     readonly needsWholeTopics?: boolean;
+    /** The task marks its commits, the first one before it writes. `assigned` then learns of commits that lack the mark. */
+    readonly storesOffsets?: boolean;
     /** A tombstone deletes a row. The task warns of a topic's lost beginning, and of tombstones that compaction may have removed unread. */
     readonly appliesDeletes?: boolean;
     /** Resolves when the records are safe, except for those that `firstHeld` names. No more records are read meanwhile. */

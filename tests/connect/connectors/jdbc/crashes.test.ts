@@ -1,6 +1,7 @@
 /** Rows flow from a table through Kafka into another table, while each process on their way is killed. */
 import { mkdirSync } from 'node:fs'
 
+import { alterGroupOffsets, describeGroup } from '../../../../client/admin/groups.ts'
 import { createTopics, deleteTopics } from '../../../../client/api.ts'
 import { Cluster } from '../../../../client/cluster.ts'
 import { Producer } from '../../../../client/producer/producer.ts'
@@ -30,7 +31,7 @@ function crashCases(scene: Scene, mode: string): void {
     ).catch((cause: unknown) => {
       throw new Error(worker.output().slice(-4000), { cause })
     })
-  const sink = () => ({ ...scene.login(), 'connector.class': 'JdbcSinkConnector', 'exactly.once': 'true' })
+  const sink = () => ({ ...scene.login(), 'connector.class': 'JdbcSinkConnector' })
 
   beforeEach(async () => {
     const broker = await startBroker()
@@ -42,7 +43,6 @@ function crashCases(scene: Scene, mode: string): void {
     startWorker = async () => {
       worker = await startWorkerProcess('distributed', folder, {
         'bootstrap.servers': broker.address,
-        'exactly.once.source.support': 'enabled',
         'scheduled.rebalance.max.delay.ms': '0',
       })
     }
@@ -98,6 +98,32 @@ function crashCases(scene: Scene, mode: string): void {
     ).toEqual(['100001,100001'])
     expect(worker.output()).not.toContain(scene.server.password)
   }, 400_000)
+
+  test("a sink repeats nothing after a time without exactly.once, and follows a reset of its group's offsets", async () => {
+    await scene.sql('CREATE TABLE mixed (id INT)')
+    await createTopics(cluster, [{ name: 'mixed' }])
+    const producer = new Producer(cluster)
+    scene.atEnd(() => producer.close())
+    const keys = { ...sink(), topics: 'mixed' }
+    const runUntil = async (id: number, more = {}): Promise<void> => {
+      await producer.send({ topic: 'mixed', value: JSON.stringify({ id }) })
+      await worker.rest.put('mixed', { ...keys, ...more })
+      await worker.rest.call('PUT', '/connectors/mixed/resume')
+      await reach('mixed', id)
+      await worker.rest.call('PUT', '/connectors/mixed/stop')
+      await waitUntil(
+        async () => (await describeGroup(cluster, 'connect-mixed')).members.length === 0,
+        'the task has left its group',
+      )
+    }
+    await runUntil(1)
+    // A worker of version 0.6 runs the sink like this after a rollback.
+    await runUntil(2, { 'exactly.once': 'false' })
+    await runUntil(3)
+    await alterGroupOffsets(cluster, 'connect-mixed', [{ topic: 'mixed', partition: 0, offset: 2 }])
+    await runUntil(4)
+    expect(await scene.sql('SELECT id FROM mixed ORDER BY id')).toEqual(['1', '2', '3', '3', '4'])
+  }, 200_000)
 
   test('a sink reads all of a topic that was made again, and reads it anew after a reset', async () => {
     await scene.sql('CREATE TABLE remade (id INT)')

@@ -81,8 +81,9 @@ export class Scene {
     }
   }
 
+  /** Most tests claim no partition, and use their offsets again. So the sink stores none, unless `exactly.once` is given, or is empty for its default. */
   async sink(properties: Properties = {}) {
-    const context = sinkContext(jdbcSink, { ...this.login(), ...properties })
+    const context = sinkContext(jdbcSink, { ...this.login(), 'exactly.once': 'false', ...properties })
     const writer = await jdbcSink.open(context)
     this.atEnd(() => writer.close!())
     return {

@@ -292,6 +292,49 @@ export function sinkCases(scene: Scene): void {
     expect(await scene.sql('SELECT id FROM once ORDER BY id')).toEqual(['1', '2'])
   })
 
+  test('a sink without permissions for its offsets stops, and works after either advice', async () => {
+    await scene.sql('CREATE TABLE appended (id INT)')
+    const keys = {
+      ...(await scene.reader('appended')),
+      'exactly.once': '',
+      'exactly.once.table': 'own_offsets',
+    }
+    await scene.sql(
+      `GRANT INSERT ON appended TO of_appended ${scene.either('; REVOKE CREATE ON SCHEMA public FROM PUBLIC', '')}`,
+    )
+    const insert = async (id: number, more = {}): Promise<void> => {
+      const sink = await scene.sink({ ...keys, ...more })
+      await sink.assigned([{ topic: 'appended', partition: 0 }])
+      await sink.write(recordsOf('appended', [{ id }]))
+    }
+    const advice = (): Promise<string> => insert(0).then(String, (error: Error) => error.message)
+    await insert(1, settingsIn(await advice()))
+    await scene.sql(/CREATE TABLE .own_offsets.*/.exec(await advice())![0])
+    await insert(2)
+    await scene.sql('REVOKE UPDATE ON own_offsets FROM of_appended')
+    await scene.sql(/GRANT SELECT.*/.exec(await advice())![0])
+    await insert(3)
+    expect(await scene.sql('SELECT id FROM appended ORDER BY id')).toEqual(['1', '2', '3'])
+  })
+
+  test('a foreign commit voids a stored offset only if commits were marked when it was written', async () => {
+    await scene.sql('CREATE TABLE shifted (id INT)')
+    const sink = await scene.sink({ 'exactly.once': '' })
+    const partition = { topic: 'shifted', partition: 0 }
+    const startAfter = async (hasForeignCommit: boolean): Promise<number | undefined> =>
+      (await sink.assigned([{ ...partition, hasForeignCommit }]))[0]?.offset
+    await startAfter(false)
+    // As version 0.6 has stored it.
+    await scene.sql("UPDATE connect_sink_offsets SET next_offset = 7, owner = 'id 5' WHERE topic = 'shifted'")
+    expect([await startAfter(true), await startAfter(true)]).toEqual([7, 7])
+    await sink.write(recordsOf('shifted', [{ id: 1 }], { origin: { ...partition, offset: 7 } }))
+    expect([await startAfter(false), await startAfter(true), await startAfter(false)]).toEqual([
+      8,
+      undefined,
+      undefined,
+    ])
+  })
+
   test('exactly.once forgets offsets that are reset, and those of a deleted topic', async () => {
     await scene.sql('CREATE TABLE again (id INT)')
     const sink = await scene.sink({ 'exactly.once': 'true' })
