@@ -1458,6 +1458,10 @@ function sessionLayout(spec, retentionMs) {
     }
   };
 }
+function neverReopened(context, { name }) {
+  const mark = context.mark(`<${tokenOf([name])}`);
+  return (firstOpenMs) => mark.value = Math.max(mark.value, firstOpenMs);
+}
 var RetainedRows = class {
   rows;
   #layout;
@@ -2806,16 +2810,19 @@ function byWindow(sizeMs, advanceMs, graceMs, retentionMs) {
     start(context, layout, writer, fold) {
       const retained = new RetainedRows(context, layout);
       const clock = context.clock(`${layout.name}:time`, retained.leastMs);
+      const firstOpen = neverReopened(context, layout);
+      const firstOpenAt = (nowMs) => firstOpen(nowMs - sizeMs - graceMs + 1);
+      firstOpenAt(clock.nowMs());
       return (record) => {
         if (record.key === null) return context.drop("null");
         const { timestamp } = record;
         const key = layout.keys.pack(record.key);
         const nowMs = clock.see(timestamp);
         const firstMs = Math.max(0, Math.floor((timestamp - sizeMs) / advanceMs) + 1) * advanceMs;
-        const isOpen = (startMs) => startMs + sizeMs + graceMs > nowMs;
-        if (!isOpen(firstMs)) context.drop("late");
+        const firstOpenMs = firstOpenAt(nowMs);
+        if (firstMs < firstOpenMs) context.drop("late");
         for (let startMs = firstMs; startMs <= timestamp; startMs += advanceMs)
-          if (isOpen(startMs)) addToRow(windowRowKey(key, startMs), record, layout, writer, fold);
+          if (startMs >= firstOpenMs) addToRow(windowRowKey(key, startMs), record, layout, writer, fold);
         return retained.advance(nowMs - nowMs % advanceMs);
       };
     }
@@ -2830,10 +2837,13 @@ function bySession(gapMs, graceMs, retentionMs) {
     start(context, layout, writer, fold) {
       const retained = new RetainedRows(context, layout);
       const clock = context.clock(`${layout.name}:time`, retained.leastMs);
+      const firstOpen = neverReopened(context, layout);
+      const firstOpenAt = (nowMs) => firstOpen(nowMs - closesAfterMs + 1);
+      firstOpenAt(clock.nowMs());
       return (record) => {
         const { key, timestamp } = record;
         if (key === null) return context.drop("null");
-        const firstOpenEndMs = clock.nowMs() - closesAfterMs + 1;
+        const firstOpenEndMs = firstOpenAt(clock.nowMs());
         const near = [
           ...retained.find(
             layout.keys.pack(key),
@@ -2855,7 +2865,9 @@ function bySession(gapMs, graceMs, retentionMs) {
         const packed = layout.values.packNullable(fold.add(sum2, record.value, key));
         if (session.start < session.end) for (const row of near) writer.put(row.key, null, timestamp, record);
         writer.put(rowKey, packed, timestamp, record);
-        return retained.advance(clock.see(timestamp));
+        const nowMs = clock.see(timestamp);
+        firstOpenAt(nowMs);
+        return retained.advance(nowMs);
       };
     }
   };
@@ -3611,11 +3623,15 @@ function bySlidingWindow(sizeMs, graceMs, retentionMs) {
     start(context, layout, writer, fold) {
       const retained = new RetainedRows(context, layout);
       const clock = context.clock(`${layout.name}:time`, retained.leastMs);
+      const firstOpen = neverReopened(context, layout);
+      const firstOpenAt = (nowMs) => firstOpen(nowMs - graceMs - sizeMs);
+      firstOpenAt(clock.nowMs());
       return (record) => {
         if (record.key === null || record.value === null) return context.drop("null");
         const { timestamp } = record;
         const key = layout.keys.pack(record.key);
-        const firstOpenMs = clock.see(timestamp) - graceMs - sizeMs;
+        const nowMs = clock.see(timestamp);
+        const firstOpenMs = firstOpenAt(nowMs);
         const firstMs = Math.max(0, timestamp - sizeMs);
         if (firstMs < firstOpenMs) context.drop("late");
         if (timestamp < firstOpenMs) return;
@@ -3641,7 +3657,7 @@ function bySlidingWindow(sizeMs, graceMs, retentionMs) {
           };
         });
         for (const sum2 of sums) writer.put(windowRowKey(key, sum2.startMs), sum2.value, sum2.timestamp, record);
-        retained.advance(firstOpenMs + graceMs);
+        retained.advance(nowMs - sizeMs);
       };
     }
   };
@@ -3671,23 +3687,29 @@ function windowsOf(options) {
     throw new RangeError(
       "The window's advance is larger than its size, so some records would be in no window."
     );
-  return forJoins(byWindow(sizeMs, advanceMs, ...latenessOf(lateness, sizeMs)), lateness);
+  return forJoins(byWindow(sizeMs, advanceMs, ...latenessOf("window", lateness, sizeMs)), lateness);
 }
 function slidingWindowsOf(options) {
   const { size, ...lateness } = settingsOf("sliding", options, ["size", "grace", "retention"]);
   const sizeMs = msOf(size, "The window's size", 1);
-  return forJoins(bySlidingWindow(sizeMs, ...latenessOf(lateness, 2 * sizeMs)), lateness);
+  return forJoins(bySlidingWindow(sizeMs, ...latenessOf("sliding", lateness, 2 * sizeMs)), lateness);
 }
 function sessionsOf(options) {
   const { gap, ...lateness } = settingsOf("session", options, ["gap", "grace", "retention"]);
   const gapMs = msOf(gap, "The session's gap", 1);
-  return forJoins(bySession(gapMs, ...latenessOf(lateness, gapMs)), lateness);
+  return forJoins(bySession(gapMs, ...latenessOf("session", lateness, gapMs)), lateness);
+}
+function graceMsOf(method, grace) {
+  if (grace !== void 0) return msOf(grace, "The grace");
+  throw new TypeError(
+    `${method}() needs the option grace, which says how long a window waits for records that come out of order. Add grace: '1m', for example. If the step has state already, run it with grace: 0 first, so that its closed windows stay closed.`
+  );
 }
 function forJoins(slicing, { retention }) {
   return retention === void 0 ? { ...slicing, joinedMs: DAY_MS } : slicing;
 }
-function latenessOf({ grace = 0, retention }, spanMs) {
-  const graceMs = msOf(grace, "The grace");
+function latenessOf(method, { grace, retention }, spanMs) {
+  const graceMs = graceMsOf(method, grace);
   return [graceMs, msOf(retention ?? spanMs + graceMs, "The retention", spanMs + graceMs)];
 }
 
@@ -4029,18 +4051,20 @@ function isDefinitions(given) {
   return Array.isArray(given) && given.every((store) => "plan" in Object(store));
 }
 function streamJoinSettingsOf(kind, options) {
-  const {
-    within,
-    grace = 0,
-    ...settings
-  } = settingsOf(kind, options, ["within", "grace", "store", ...SERDES, "otherValue"]);
+  const { within, grace, ...settings } = settingsOf(kind, options, [
+    "within",
+    "grace",
+    "store",
+    ...SERDES,
+    "otherValue"
+  ]);
   const { before, after } = typeof within === "object" ? settingsOf(kind, within, ["before", "after"]) : { before: within, after: within };
   const what = (part) => `The option within${typeof within === "object" ? part : ""} of ${kind}()`;
   return {
     ...settings,
     beforeMs: msOf(before, what(".before")),
     afterMs: msOf(after, what(".after")),
-    graceMs: msOf(grace, "The grace")
+    graceMs: graceMsOf(kind, grace)
   };
 }
 
@@ -4151,7 +4175,7 @@ function timerStore(name, options) {
 // streams/kafka-streams.ts
 init_node_20();
 var import_node_crypto4 = __toESM(require_node_crypto(), 1);
-var import_api18 = require("./client.js");
+var import_api19 = require("./client.js");
 var import_stop_signal = require("./client.js");
 
 // streams/runtime/failures.ts
@@ -5247,24 +5271,21 @@ async function settingsOf2(config, topology) {
   const say = (message) => void process.stderr.write(`${applicationId}: ${message}
 `);
   const warn = onWarning ?? say;
-  const needsTransactions = own.choice("processing.guarantee", ["at_least_once", "exactly_once_v2"]) === "exactly_once_v2";
-  const isExactlyOnce = needsTransactions || topology.subtopologies.some(({ stores }) => stores.length > 0);
+  const isExactlyOnce = own.choice("processing.guarantee", ["at_least_once", "exactly_once_v2"]) !== "at_least_once";
   const hasRepartition = topology.subtopologies.flatMap(sourcesOf).some(({ isRepartition }) => isRepartition);
-  const requestedMs = own.integer("commit.interval.ms") ?? (needsTransactions || hasRepartition ? 100 : 1e3);
   const consumer = consumerOf(new Prefixed(read2, "main.consumer.", "consumer."), isExactlyOnce);
   const producer = producerOf(new Prefixed(read2, "producer."));
-  const commitIntervalMs = needsTransactions ? requestedMs : Math.min(
-    requestedMs,
-    hasRepartition ? 1e3 : MAX_INTERVAL_MS,
-    (producer.transactionTimeoutMs ?? Infinity) / 2
+  const commitIntervalMs = Math.min(
+    own.integer("commit.interval.ms") ?? (isExactlyOnce || hasRepartition ? 100 : 1e3),
+    // The tasks behind a repartition topic wait for commits. A user who has turned transactions off does not expect that delay.
+    hasRepartition && !isExactlyOnce ? 1e3 : MAX_INTERVAL_MS
   );
-  const stepMs = needsTransactions ? 0 : Math.min(consumer.sessionTimeoutMs, MAX_STEP_MS);
+  const stepMs = Math.min(consumer.sessionTimeoutMs, MAX_STEP_MS);
   const cacheBytes = own.integer("statestore.cache.max.bytes") ?? own.integer("cache.max.bytes.buffering");
   own.choice("topology.optimization", ["none"]);
   const settings = {
     applicationId,
     isExactlyOnce,
-    needsTransactions,
     commitIntervalMs,
     holdsUpdates: cacheBytes !== 0,
     memoryBytes: Math.max(MIN_MEMORY_BYTES, cacheBytes || DEFAULT_MEMORY_BYTES),
@@ -5273,7 +5294,6 @@ async function settingsOf2(config, topology) {
     standbys: own.integer("num.standby.replicas") ?? 0,
     acceptableLag: own.integer("acceptable.recovery.lag") ?? 1e4,
     maxIdleMs: own.integer("max.task.idle.ms", -1) ?? 1e3,
-    isIdleSet: own.integer("max.task.idle.ms", -1) !== void 0,
     formerMarks: [],
     acceptedChange: own.text("accept.topology.change"),
     quietMs: own.integer("window.quiet.ms"),
@@ -8862,35 +8882,8 @@ var import_node_buffer10 = __toESM(require_node_buffer(), 1);
 var import_api15 = require("./client.js");
 var MAX_KEPT_BYTES = 16 * 1024 * 1024;
 var RECORD_BYTES2 = 200;
-var COORDINATOR_MS = 2e4;
 function transactionalIdOf(applicationId, processId) {
   return `${applicationId}-${processId}`;
-}
-async function withPossibleGuarantee(cluster, settings, processId) {
-  const { applicationId, isExactlyOnce, needsTransactions, warn } = settings;
-  if (!isExactlyOnce || needsTransactions) return settings;
-  const transactionalId = transactionalIdOf(applicationId, processId);
-  function without(reason, fix) {
-    warn(
-      `The application runs without transactions: ${reasonOf(reason)} After a failure, records may count twice. A process that freezes in the middle of a commit may overwrite newer state. ${fix}`
-    );
-    return { ...settings, isExactlyOnce: false };
-  }
-  try {
-    await new import_api15.Producer(cluster, { ...settings.producer, transactionalId }).close();
-    await (0, import_api15.fenceProducer)(cluster, transactionalId, { timeoutMs: COORDINATOR_MS });
-    return settings;
-  } catch (error) {
-    if (error instanceof import_api15.ConfigError) return without(error.message, "Remove that setting.");
-    if (!(error instanceof import_api15.KafkaError)) throw error;
-    if (error.error.endsWith("AUTHORIZATION_FAILED"))
-      return without(
-        error.text,
-        `Give the user Write on the transactional ids ${applicationId}-*; in brokerkit's cluster.yaml: streams: [${applicationId}].`
-      );
-    if ((await cluster.metadata(["__transaction_state"])).topics[0]?.partitions.length) return settings;
-    return without(error.text, "Check the brokers' transaction.state.log.replication.factor.");
-  }
 }
 var Writer = class {
   /** Whether there are records since the last commit. */
@@ -9678,30 +9671,16 @@ function whereText(place) {
   return place === void 0 ? "in a scheduled call" : `at ${placeText(place)}`;
 }
 
-// streams/runtime/former-default.ts
+// streams/runtime/former-order.ts
 init_node_20();
-var FORMER_DEFAULT = "@0.3";
 var FORMER_ORDER = "@0.4";
-function withFormerDefault(settings, { subtopologies }, offsets) {
-  if (settings.isIdleSet || subtopologies.every(({ order }) => order.sources.size === 0)) return settings;
-  const names = markNames(offsets);
-  const stores = subtopologies.flatMap((plan) => plan.stores);
-  const [hasShapes, hasFormats] = [shapeMark, formatMark].map(
-    (markOf) => stores.some((store) => names.has(markOf(store)[0]))
-  );
-  if (!names.has(FORMER_DEFAULT) && (!hasShapes || hasFormats)) return settings;
-  settings.warn(
-    `The application ${settings.applicationId} comes from brokerkit 0.3, so it keeps max.task.idle.ms=0 until it is reset. Set max.task.idle.ms to 0 to keep that for good, or to 1000 so that records wait for earlier ones in idle partitions.`
-  );
-  return { ...settings, maxIdleMs: 0, formerMarks: [FORMER_DEFAULT] };
-}
 function withFormerOrder(settings, topology, offsets) {
   const [plans, names] = [topology.subtopologies, markNames(offsets)];
   const isFormer = names.has(FORMER_ORDER) || plans.some(({ stores }) => stores.some((store) => names.has(formatMark(store)[0]))) && ![...names].some((name) => name.startsWith(STEPS));
   if (!isFormer || plans.every(({ order, formerOrder }) => order.sources.size === formerOrder.sources.size))
     return { settings, topology };
   return {
-    settings: { ...settings, formerMarks: [...settings.formerMarks, FORMER_ORDER] },
+    settings: { ...settings, formerMarks: [FORMER_ORDER] },
     topology: { ...topology, subtopologies: plans.map((plan) => ({ ...plan, order: plan.formerOrder })) }
   };
 }
@@ -9709,6 +9688,52 @@ function markNames(offsets) {
   return new Set(
     offsets.flatMap(({ metadata }) => decodeMetadata(metadata)?.marks.map(([name]) => name) ?? [])
   );
+}
+
+// streams/runtime/guarantee.ts
+init_node_20();
+var import_api18 = require("./client.js");
+var COORDINATOR_MS = 2e4;
+async function checkGuarantee(context) {
+  const { isExactlyOnce, warnUntilAccepted } = context.settings;
+  if (!isExactlyOnce) {
+    if (context.topics.changelogs.size > 0)
+      warnUntilAccepted(
+        "With processing.guarantee=at_least_once, the stores may count records twice after a failure, and a process that freezes in a commit may overwrite newer state. Remove that setting to prevent both."
+      );
+    return;
+  }
+  const obstacle = await obstacleToTransactions(context);
+  if (obstacle !== void 0)
+    throw new StreamsError(
+      `The application needs transactions to process each record exactly once. ${obstacle} To run without them, and accept that records may count twice after a failure, set processing.guarantee=at_least_once.`
+    );
+}
+async function obstacleToTransactions({
+  cluster,
+  settings,
+  processId
+}) {
+  const { applicationId } = settings;
+  const transactionalId = transactionalIdOf(applicationId, processId);
+  try {
+    await new import_api18.Producer(cluster, { ...settings.producer, transactionalId }).close();
+    await (0, import_api18.fenceProducer)(cluster, transactionalId, { timeoutMs: COORDINATOR_MS });
+    return void 0;
+  } catch (error) {
+    if (error instanceof import_api18.ConfigError) return `${reasonOf(error)} Remove that setting.`;
+    if (!(error instanceof import_api18.KafkaError)) throw error;
+    if (error.error.endsWith("AUTHORIZATION_FAILED"))
+      return `${reasonOf(error.text)} Give the user Write on the transactional ids ${applicationId}-*. In brokerkit's cluster.yaml, that is streams: [${applicationId}].`;
+    const fix = "If the cluster has fewer than 3 brokers, lower their transaction.state.log.replication.factor and transaction.state.log.min.isr.";
+    const [log] = (await cluster.metadata(["__transaction_state"])).topics;
+    if (log?.errorCode === UNKNOWN_TOPIC)
+      return `The brokers cannot create the topic __transaction_state. ${fix}`;
+    settings.warn(
+      `No transaction coordinator answers, and the application keeps trying. ${reasonOf(error.text)} ${fix}`
+    );
+    return void 0;
+  }
 }
 
 // streams/kafka-streams.ts
@@ -9831,7 +9856,7 @@ var KafkaStreams = class {
     const topology = this.#topology;
     const settings = await settingsOf2(this.#config, topology);
     if (this.#stop.signal.aborted) return;
-    const cluster = new import_api18.Cluster({ ...settings.cluster, onRetry: outageWarner(settings) });
+    const cluster = new import_api19.Cluster({ ...settings.cluster, onRetry: outageWarner(settings) });
     const ended = new AbortController();
     const context = this.#context = {
       processId: (0, import_node_crypto4.randomUUID)(),
@@ -9855,14 +9880,16 @@ var KafkaStreams = class {
       if (settings.maxIdleMs >= 0)
         for (const { order } of topology.subtopologies)
           order.warnings.forEach((warning) => settings.warnUntilAccepted(warning));
-      const offsets = await (0, import_api18.listGroupOffsets)(cluster, settings.applicationId);
+      const offsets = await (0, import_api19.listGroupOffsets)(cluster, settings.applicationId);
       const own = offsets.filter(({ topic }) => context.topics.sources.includes(topic));
-      const inherited = withFormerOrder(withFormerDefault(settings, topology, offsets), topology, own);
-      const possible = await withPossibleGuarantee(cluster, inherited.settings, context.processId);
-      this.#worker = new Worker({ ...context, ...inherited, settings: possible }, this.#server?.address);
+      await checkGuarantee(context);
+      this.#worker = new Worker(
+        { ...context, ...withFormerOrder(settings, topology, own) },
+        this.#server?.address
+      );
       await this.#worker.run(this.#stop.signal, afterStep);
     } catch (error) {
-      if (this.#tooLate !== void 0 || !(error instanceof import_api18.ClosedError))
+      if (this.#tooLate !== void 0 || !(error instanceof import_api19.ClosedError))
         throw this.#tooLate ?? withResetAdvice(explained(error, settings.applicationId), context.topics.resetAdvice);
     } finally {
       ended.abort();

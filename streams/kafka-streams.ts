@@ -20,8 +20,8 @@ import { StateFolder } from './state/state-folder.ts'
 import { boundsOf, checkKind, queryOf, type StoreView, type TimeRange, viewOf } from './state/store-view.ts'
 import { type BadRecordCounts, BadRecords } from './tasks/bad-records.ts'
 import { checkTopology, type StoreEntry, type Topology } from './topology/plan.ts'
-import { withFormerDefault, withFormerOrder } from './runtime/former-default.ts'
-import { withPossibleGuarantee } from './runtime/writer.ts'
+import { withFormerOrder } from './runtime/former-order.ts'
+import { checkGuarantee } from './runtime/guarantee.ts'
 
 export interface StreamsStatus {
   /** `disconnected`: no broker has answered for session.timeout.ms. */
@@ -201,9 +201,11 @@ export class KafkaStreams {
           order.warnings.forEach((warning) => settings.warnUntilAccepted(warning))
       const offsets = await listGroupOffsets(cluster, settings.applicationId)
       const own = offsets.filter(({ topic }) => context.topics.sources.includes(topic))
-      const inherited = withFormerOrder(withFormerDefault(settings, topology, offsets), topology, own)
-      const possible = await withPossibleGuarantee(cluster, inherited.settings, context.processId)
-      this.#worker = new Worker({ ...context, ...inherited, settings: possible }, this.#server?.address)
+      await checkGuarantee(context)
+      this.#worker = new Worker(
+        { ...context, ...withFormerOrder(settings, topology, own) },
+        this.#server?.address,
+      )
       await this.#worker.run(this.#stop.signal, afterStep)
     } catch (error) {
       if (this.#tooLate !== undefined || !(error instanceof ClosedError))

@@ -21,7 +21,6 @@ export const CACHE_MIB = 10
 export const WORDS_IN_LINE = 10
 const SILENCE_MS = 180_000
 const SETTINGS = {
-  'processing.guarantee': 'exactly_once_v2',
   'commit.interval.ms': 100,
   'statestore.cache.max.bytes': CACHE_MIB * 2 ** 20,
   'session.timeout.ms': 45_000,

@@ -39,7 +39,6 @@ lines
 const streams = new KafkaStreams(builder.build(), {
   'application.id': 'report',
   'bootstrap.servers': process.env.BOOTSTRAP_SERVERS ?? 'localhost:9092',
-  'processing.guarantee': 'exactly_once_v2',
 })
 await streams.run().catch((error) => {
   console.error(String(error))

@@ -44,6 +44,7 @@ import {
   type StoreOptions,
   storeSettingsOf,
 } from './options.ts'
+import { graceMsOf } from './windows.ts'
 import { GlobalKTable, joinerOf, type JoinFunction, KTable, type StreamMaker } from './table.ts'
 
 export interface KeyValue<K, V> {
@@ -65,8 +66,8 @@ export interface ProcessOptions extends Named {
 interface JoinWindow {
   /** The other stream's record may be this much earlier or later. */
   readonly within: Duration | { readonly before: Duration; readonly after: Duration }
-  /** How long the join waits for records that come out of order. Default: 0. */
-  readonly grace?: Duration
+  /** How long the join waits for records that come out of order. */
+  readonly grace: Duration
 }
 
 export interface StreamJoinOptions<K, V, O> extends JoinWindow, StoreOptions<K, V> {
@@ -436,11 +437,13 @@ function isDefinitions(given: unknown): boolean {
 }
 
 function streamJoinSettingsOf(kind: JoinKind, options: Partial<JoinWindow> | undefined): StreamJoinSettings {
-  const {
-    within,
-    grace = 0,
-    ...settings
-  } = settingsOf(kind, options, ['within', 'grace', 'store', ...SERDES, 'otherValue'])
+  const { within, grace, ...settings } = settingsOf(kind, options, [
+    'within',
+    'grace',
+    'store',
+    ...SERDES,
+    'otherValue',
+  ])
   const { before, after } =
     typeof within === 'object'
       ? settingsOf(kind, within, ['before', 'after'])
@@ -450,6 +453,6 @@ function streamJoinSettingsOf(kind: JoinKind, options: Partial<JoinWindow> | und
     ...settings,
     beforeMs: msOf(before!, what('.before')),
     afterMs: msOf(after!, what('.after')),
-    graceMs: msOf(grace, 'The grace'),
+    graceMs: graceMsOf(kind, grace),
   }
 }

@@ -4,6 +4,7 @@ import { type Serde, sessionWindowed, timeWindowed, withoutWindow } from '../ser
 import {
   keyValueLayout,
   type Layout,
+  neverReopened,
   RetainedRows,
   sessionLayout,
   type StoreSpec,
@@ -134,16 +135,19 @@ export function byWindow(
     start(context, layout, writer, fold) {
       const retained = new RetainedRows(context, layout)
       const clock = context.clock(`${layout.name}:time`, retained.leastMs)
+      const firstOpen = neverReopened(context, layout)
+      const firstOpenAt = (nowMs: number): number => firstOpen(nowMs - sizeMs - graceMs + 1)
+      firstOpenAt(clock.nowMs())
       return (record) => {
         if (record.key === null) return context.drop('null')
         const { timestamp } = record
         const key = layout.keys.pack(record.key)
         const nowMs = clock.see(timestamp)
         const firstMs = Math.max(0, Math.floor((timestamp - sizeMs) / advanceMs) + 1) * advanceMs
-        const isOpen = (startMs: number) => startMs + sizeMs + graceMs > nowMs
-        if (!isOpen(firstMs)) context.drop('late')
+        const firstOpenMs = firstOpenAt(nowMs)
+        if (firstMs < firstOpenMs) context.drop('late')
         for (let startMs = firstMs; startMs <= timestamp; startMs += advanceMs)
-          if (isOpen(startMs)) addToRow(windowRowKey(key, startMs), record, layout, writer, fold)
+          if (startMs >= firstOpenMs) addToRow(windowRowKey(key, startMs), record, layout, writer, fold)
         return retained.advance(nowMs - (nowMs % advanceMs))
       }
     },
@@ -159,11 +163,14 @@ export function bySession(gapMs: number, graceMs: number, retentionMs: number): 
     start(context, layout, writer, fold) {
       const retained = new RetainedRows(context, layout)
       const clock = context.clock(`${layout.name}:time`, retained.leastMs)
+      const firstOpen = neverReopened(context, layout)
+      const firstOpenAt = (nowMs: number): number => firstOpen(nowMs - closesAfterMs + 1)
+      firstOpenAt(clock.nowMs())
       return (record) => {
         const { key, timestamp } = record
         if (key === null) return context.drop('null')
         // A closed session has given its final result, so it never grows again.
-        const firstOpenEndMs = clock.nowMs() - closesAfterMs + 1
+        const firstOpenEndMs = firstOpenAt(clock.nowMs())
         const near = [
           ...retained.find(
             layout.keys.pack(key),
@@ -187,7 +194,9 @@ export function bySession(gapMs: number, graceMs: number, retentionMs: number): 
         const packed = layout.values.packNullable(fold.add(sum, record.value, key))
         if (session.start < session.end) for (const row of near) writer.put(row.key, null, timestamp, record)
         writer.put(rowKey, packed, timestamp, record)
-        return retained.advance(clock.see(timestamp))
+        const nowMs = clock.see(timestamp)
+        firstOpenAt(nowMs)
+        return retained.advance(nowMs)
       }
     },
   }

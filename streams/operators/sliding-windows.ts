@@ -3,7 +3,13 @@
  * the record, unless it would be empty. Between two such starts the content is constant, so a new window begins as a copy of the one before.
  */
 import { timeWindowed } from '../serdes.ts'
-import { RetainedRows, type TimedLayout, windowLayout, windowRowKey } from '../stores/layouts.ts'
+import {
+  neverReopened,
+  RetainedRows,
+  type TimedLayout,
+  windowLayout,
+  windowRowKey,
+} from '../stores/layouts.ts'
 import type { Row } from '../topology/plan.ts'
 import type { Slicing } from './aggregations.ts'
 
@@ -17,11 +23,15 @@ export function bySlidingWindow(sizeMs: number, graceMs: number, retentionMs: nu
     start(context, layout, writer, fold) {
       const retained = new RetainedRows(context, layout)
       const clock = context.clock(`${layout.name}:time`, retained.leastMs)
+      const firstOpen = neverReopened(context, layout)
+      const firstOpenAt = (nowMs: number): number => firstOpen(nowMs - graceMs - sizeMs)
+      firstOpenAt(clock.nowMs())
       return (record) => {
         if (record.key === null || record.value === null) return context.drop('null')
         const { timestamp } = record
         const key = layout.keys.pack(record.key)
-        const firstOpenMs = clock.see(timestamp) - graceMs - sizeMs
+        const nowMs = clock.see(timestamp)
+        const firstOpenMs = firstOpenAt(nowMs)
         const firstMs = Math.max(0, timestamp - sizeMs)
         if (firstMs < firstOpenMs) context.drop('late')
         if (timestamp < firstOpenMs) return
@@ -50,7 +60,7 @@ export function bySlidingWindow(sizeMs: number, graceMs: number, retentionMs: nu
             }
           })
         for (const sum of sums) writer.put(windowRowKey(key, sum.startMs), sum.value, sum.timestamp, record)
-        retained.advance(firstOpenMs + graceMs)
+        retained.advance(nowMs - sizeMs)
       }
     },
   }

@@ -24,9 +24,9 @@ export interface StreamsConfig {
   /** Processes with the same id share the work. It names the group, and begins the names of the internal topics. */
   readonly 'application.id': string
   readonly 'bootstrap.servers'?: string | readonly string[]
-  /** A topology with stores uses transactions in both cases. Only with exactly_once_v2 it ends if it cannot have them. */
+  /** Default: exactly_once_v2, which needs transactions. With at_least_once, records may count twice after a failure. */
   readonly 'processing.guarantee'?: 'at_least_once' | 'exactly_once_v2'
-  /** Default: 1 s, or 100 ms with exactly_once_v2 or a repartition topic. */
+  /** Default: 100 ms, or 1 s with at_least_once and no repartition topic. */
   readonly 'commit.interval.ms'?: Whole
   /** Several processes may share it. Default: ~/.local/state/brokerkit/streams. */
   readonly 'state.dir'?: string
@@ -118,31 +118,24 @@ export async function settingsOf(config: StreamsConfig, topology: Topology) {
   const applicationId = own.text('application.id') ?? ''
   const say = (message: string): void => void process.stderr.write(`${applicationId}: ${message}\n`)
   const warn = onWarning ?? say
-  const needsTransactions =
-    own.choice('processing.guarantee', ['at_least_once', 'exactly_once_v2']) === 'exactly_once_v2'
-  // Only a transaction keeps state, results and offsets together, and shuts out a former owner.
-  const isExactlyOnce = needsTransactions || topology.subtopologies.some(({ stores }) => stores.length > 0)
+  const isExactlyOnce =
+    own.choice('processing.guarantee', ['at_least_once', 'exactly_once_v2']) !== 'at_least_once'
   const hasRepartition = topology.subtopologies.flatMap(sourcesOf).some(({ isRepartition }) => isRepartition)
-  const requestedMs = own.integer('commit.interval.ms') ?? (needsTransactions || hasRepartition ? 100 : 1000)
   const consumer = consumerOf(new Prefixed(read, 'main.consumer.', 'consumer.'), isExactlyOnce)
   const producer = producerOf(new Prefixed(read, 'producer.'))
-  // A repartition topic shows its records only after a commit. A user who has not asked for transactions does not expect that delay.
-  const commitIntervalMs = needsTransactions
-    ? requestedMs
-    : Math.min(
-        requestedMs,
-        hasRepartition ? 1000 : MAX_INTERVAL_MS,
-        (producer.transactionTimeoutMs ?? Infinity) / 2,
-      )
-  // Without exactly_once_v2, a user with slow steps raises only session.timeout.ms.
-  const stepMs = needsTransactions ? 0 : Math.min(consumer.sessionTimeoutMs!, MAX_STEP_MS)
+  const commitIntervalMs = Math.min(
+    own.integer('commit.interval.ms') ?? (isExactlyOnce || hasRepartition ? 100 : 1000),
+    // The tasks behind a repartition topic wait for commits. A user who has turned transactions off does not expect that delay.
+    hasRepartition && !isExactlyOnce ? 1000 : MAX_INTERVAL_MS,
+  )
+  // A user with slow steps raises only session.timeout.ms.
+  const stepMs = Math.min(consumer.sessionTimeoutMs!, MAX_STEP_MS)
   const cacheBytes = own.integer('statestore.cache.max.bytes') ?? own.integer('cache.max.bytes.buffering')
   // Java's optimizations give the internal topics other names.
   own.choice('topology.optimization', ['none'])
   const settings = {
     applicationId,
     isExactlyOnce,
-    needsTransactions,
     commitIntervalMs,
     holdsUpdates: cacheBytes !== 0,
     memoryBytes: Math.max(MIN_MEMORY_BYTES, cacheBytes || DEFAULT_MEMORY_BYTES),
@@ -151,7 +144,6 @@ export async function settingsOf(config: StreamsConfig, topology: Topology) {
     standbys: own.integer('num.standby.replicas') ?? 0,
     acceptableLag: own.integer('acceptable.recovery.lag') ?? 10_000,
     maxIdleMs: own.integer('max.task.idle.ms', -1) ?? 1000,
-    isIdleSet: own.integer('max.task.idle.ms', -1) !== undefined,
     formerMarks: [] as readonly string[],
     acceptedChange: own.text('accept.topology.change'),
     quietMs: own.integer('window.quiet.ms'),

@@ -31,7 +31,8 @@ import { StoreHistory } from './store-history.ts'
 import { FORMATS } from '../serdes.ts'
 import type { Feed } from './restorer.ts'
 
-const [UNKNOWN_TOPIC, NOT_AUTHORIZED] = [3, 29]
+export const UNKNOWN_TOPIC = 3
+const NOT_AUTHORIZED = 29
 const DAY_MS = 86_400_000
 /** A broker may lack a new topic for so long, and any topic for so long after its own start. */
 const SPREAD_MS = 5000

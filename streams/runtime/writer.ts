@@ -2,19 +2,14 @@
 import { Buffer } from 'node:buffer'
 
 import {
-  type Cluster,
-  ConfigError,
   type Consumer,
   type DeliveryCallback,
-  fenceProducer,
   KafkaError,
   type PartitionOffset,
   Producer,
   type ProducerRecord,
 } from '../../client/api.ts'
-import { reasonOf } from '../errors.ts'
 import { pack } from '../packed.ts'
-import type { Settings } from './settings.ts'
 import type { StreamsContext } from './context.ts'
 
 type Entry = readonly [ProducerRecord, DeliveryCallback | undefined]
@@ -22,44 +17,9 @@ type Entry = readonly [ProducerRecord, DeliveryCallback | undefined]
 /** With more kept records, a commit is due. */
 const MAX_KEPT_BYTES = 16 * 1024 * 1024
 const RECORD_BYTES = 200
-const COORDINATOR_MS = 20_000
 
 export function transactionalIdOf(applicationId: string, processId: string): string {
   return `${applicationId}-${processId}`
-}
-
-/** An application that has not asked for exactly once also runs where it cannot have transactions. */
-export async function withPossibleGuarantee(
-  cluster: Cluster,
-  settings: Settings,
-  processId: string,
-): Promise<Settings> {
-  const { applicationId, isExactlyOnce, needsTransactions, warn } = settings
-  if (!isExactlyOnce || needsTransactions) return settings
-  const transactionalId = transactionalIdOf(applicationId, processId)
-  function without(reason: string, fix: string): Settings {
-    warn(
-      `The application runs without transactions: ${reasonOf(reason)} After a failure, records may count twice. A process that freezes in the middle of a commit may overwrite newer state. ${fix}`,
-    )
-    return { ...settings, isExactlyOnce: false }
-  }
-  try {
-    // The producer checks its settings.
-    await new Producer(cluster, { ...settings.producer, transactionalId }).close()
-    await fenceProducer(cluster, transactionalId, { timeoutMs: COORDINATOR_MS })
-    return settings
-  } catch (error) {
-    if (error instanceof ConfigError) return without(error.message, 'Remove that setting.')
-    if (!(error instanceof KafkaError)) throw error
-    if (error.error.endsWith('AUTHORIZATION_FAILED'))
-      return without(
-        error.text,
-        `Give the user Write on the transactional ids ${applicationId}-*; in brokerkit's cluster.yaml: streams: [${applicationId}].`,
-      )
-    // After an outage of a coordinator that exists, transactions work again.
-    if ((await cluster.metadata(['__transaction_state'])).topics[0]?.partitions.length) return settings
-    return without(error.text, "Check the brokers' transaction.state.log.replication.factor.")
-  }
 }
 
 export class Writer {

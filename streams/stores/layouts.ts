@@ -7,6 +7,7 @@
  */
 import type { Packed } from '../packed.ts'
 import { formatOf, type Serde, type Windowed } from '../serdes.ts'
+import { tokenOf } from '../topology/lineage.ts'
 import type { NodeContext, ReadableRows, Row, Rows, StorePlan, StoreQuery } from '../topology/plan.ts'
 import { Codec, int32, int64, LAST_MS, timeAt, timeBound } from './fields.ts'
 
@@ -128,6 +129,16 @@ export function sessionLayout(spec: StoreSpec, retentionMs: number): TimedLayout
       entryOf: ({ key, value }) => ({ ...keyOf(key), value: values.unpack(value), timestamp: endOf(key) }),
     },
   }
+}
+
+/**
+ * Returns a function that takes the earliest row time that the grace leaves open, and returns the earliest one that has never closed.
+ * The two differ after a deploy with a longer grace. The rows of closed windows may be gone then, so a late record would start them anew.
+ */
+export function neverReopened(context: NodeContext, { name }: TimedLayout): (firstOpenMs: number) => number {
+  // The metadata of offsets is short of room.
+  const mark = context.mark(`<${tokenOf([name])}`)
+  return (firstOpenMs) => (mark.value = Math.max(mark.value, firstOpenMs))
 }
 
 /** The rows of windows or sessions in one task. As in Java, the retention counts back from the latest time in the store. */

@@ -21,7 +21,6 @@ builder.stream('words').groupByKey().count('counts').toStream().mapValues(String
 const streams = new KafkaStreams(builder.build(), {
   'application.id': 'word-count',
   'bootstrap.servers': bootstrap,
-  'processing.guarantee': 'exactly_once_v2',
   'state.dir': path.join(folder, 'state'),
 })
 await streams.start()

@@ -1,4 +1,4 @@
-/** Joins go on in the order of the release that has committed their offsets (streams/runtime/former-default.ts). */
+/** Joins go on in the order of the release that has committed their offsets (streams/runtime/former-order.ts). */
 import { jest } from '@jest/globals'
 
 import { listGroupOffsets } from '../../client/api.ts'
@@ -31,23 +31,14 @@ function withSample(
 
 const close = (streams: present.KafkaStreams): Promise<void> => streams.close()
 
-test.each([
-  ['632c876d', 2],
-  ['f7c6d63b', 0],
-])('a join of release %s keeps its default of max.task.idle.ms, until that is set', (release, notices) =>
+test.each(['632c876d', 'f7c6d63b'])('a join of release %s goes on with its state', (release) =>
   withSample(release, 'streams-join', async (scene, stack) => {
-    const warnings: string[] = []
-    const onWarning = (message: string) => void warnings.push(message)
-    for (const [index, config] of [{}, {}, BRIEF, {}].entries()) {
-      const streams = stack.adopt(
-        await startJoin(scene, present, streamJoin, { ...config, onWarning }),
-        close,
-      )
+    for (const count of [2, 3]) {
+      const streams = stack.adopt(await startJoin(scene, present, streamJoin, {}), close)
       await writeRows(scene, 'orders', { c1: 'more' })
-      await untilSums(streams, `Ann=${2 + index}`)
+      await expect(untilSums(streams, `Ann=${count}`)).resolves.toBeUndefined()
       await streams.close()
     }
-    expect(warnings.filter((one) => one.includes('keeps max.task.idle.ms=0'))).toHaveLength(notices)
   }),
 )
 

@@ -6,7 +6,7 @@ const counts = (builder: StreamsBuilder, topic: string, options = {}) =>
   builder
     .stream(topic)
     .groupByKey()
-    .window({ size: 100, ...options })
+    .window({ size: 100, grace: 0, ...options })
     .count(topic)
 const pair = (a: unknown, b: unknown) => `${String(a)} ${String(b)}`
 

@@ -59,20 +59,27 @@ test.each<Case>([
   ['at least one topic', (_, b) => b.stream([])],
   ['already built', (s, b) => [b.build(), s.to('out')]],
   ['different builders', (s) => s.join(new StreamsBuilder().table('other'))],
-  ['advance is larger', (s) => s.groupByKey().window({ size: 1, advance: 2 })],
+  ['window() needs the option grace', (s) => s.groupByKey().window({ size: 1 } as never)],
+  ['sliding() needs the option grace', (s) => s.groupByKey().sliding({ size: 1 } as never)],
+  ['session() needs the option grace', (s) => s.groupByKey().session({ gap: 1 } as never)],
+  [
+    'leftJoin() needs the option grace',
+    (s, b) => s.leftJoin(b.stream('other'), String, { within: 1 } as never),
+  ],
+  ['advance is larger', (s) => s.groupByKey().window({ size: 1, advance: 2, grace: 0 })],
   ['retention is 5', (s) => s.groupByKey().session({ gap: 5, grace: 1, retention: 5 })],
   [
     'third function',
     (s) =>
       s
         .groupByKey()
-        .session({ gap: 1 })
+        .session({ gap: 1, grace: 0 })
         .aggregate(String, String, 'name' as never),
   ],
   ['aggregate() needs a function, but got 0', (s) => s.groupByKey().aggregate(0 as never, String)],
   ['needs a table of windows', (s) => (s as KStream<never, never>).toTable().final()],
   ['within of join() is undefined', (s) => s.join(s as never)],
-  ['use leftJoin()', (s) => s.outerJoin(s.toTable() as never, String, { within: 1 })],
+  ['use leftJoin()', (s) => s.outerJoin(s.toTable() as never, String, { within: 1, grace: 0 })],
   ['branch rest', (s) => s.split({ rest: Boolean })],
   ['concurrency of mapAsync() is 0', (s) => s.mapAsync(String, { concurrency: 0 })],
   ['would count rows twice', (s) => [s.toTable()].map((table) => table.join(table).groupBy(String))],
@@ -159,7 +166,7 @@ test.each<Case>([
   ['do not write the same bytes', (s, b) => s.toTable().join(b.table('other', { key: long }) as never)],
   [
     'do not write the same bytes',
-    (s, b) => s.join(b.stream('other', { key: json<string>() }), String, { within: 1 }),
+    (s, b) => s.join(b.stream('other', { key: json<string>() }), String, { within: 1, grace: 0 }),
   ],
 ])('the application stops, whatever onError says: %s', (message, define) => {
   expect(() => pipe(define, 'skip')).toThrow(message)

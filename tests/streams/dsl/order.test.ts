@@ -2,7 +2,7 @@ import { type KStream, StreamsBuilder } from '../../../streams/api.ts'
 import { drive, valuesOf } from './drive.ts'
 
 const counted = (stream: KStream<unknown, unknown>) =>
-  stream.groupBy(String).window({ size: 10 }).count().final().toStream()
+  stream.groupBy(String).window({ size: 10, grace: 0 }).count().final().toStream()
 const processed = (builder: StreamsBuilder) =>
   builder.stream('in').processValues(
     ({ forward }) =>

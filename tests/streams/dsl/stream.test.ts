@@ -47,7 +47,7 @@ test("a stream with a new key goes to the partitions of the table's keys", () =>
 
 test('all windows of a key go to the partition of that key', () => {
   const builder = new StreamsBuilder()
-  builder.stream('in').groupByKey().window({ size: 5 }).count().toStream().to('out')
+  builder.stream('in').groupByKey().window({ size: 5, grace: 0 }).count().toStream().to('out')
   const sink = builder.build().subtopologies[0]!.nodes.find((node) => node.kind === 'sink')!
   expect(
     sink.partition!({ key: { key: 'k', start: 5, end: 10 }, value: 1, timestamp: 5, headers: [] }, 1000),
@@ -58,7 +58,7 @@ test('a join keeps the rows of a predecessor that leaves no marks, such as Java'
   const builder = new StreamsBuilder()
   builder
     .stream('a')
-    .join(builder.stream('b'), (a, b) => a + b, { within: 5 })
+    .join(builder.stream('b'), (a, b) => a + b, { within: 5, grace: 0 })
     .to('out')
   const topology = builder.build()
   const plan = topology.subtopologies[0]!
@@ -97,7 +97,7 @@ test('a group of final results counts each window once', () => {
     builder
       .stream('in')
       .groupByKey()
-      .window({ size: 5 })
+      .window({ size: 5, grace: 0 })
       .count()
       .final()
       .groupBy((_, { key }) => key)
@@ -113,7 +113,12 @@ test('a group of final results counts each window once', () => {
 
 test('a join finds a final result only after its window has closed', () => {
   const driver = drive((builder) => {
-    const counts = builder.stream('in').groupByKey().window({ size: 5, retention: 50 }).count().final()
+    const counts = builder
+      .stream('in')
+      .groupByKey()
+      .window({ size: 5, retention: 50, grace: 0 })
+      .count()
+      .final()
     builder
       .stream('asks')
       .selectKey((key) => ({ key, start: 0, end: 5 }))
@@ -133,7 +138,12 @@ test('a join finds a final result only after its window has closed', () => {
 test('a skipped record leaves its session as it was', () => {
   const driver = drive(
     (builder) =>
-      builder.stream('in').mapValues(Number).groupByKey().session({ gap: 5 }).reduce(Math.max, 'most'),
+      builder
+        .stream('in')
+        .mapValues(Number)
+        .groupByKey()
+        .session({ gap: 5, grace: 0 })
+        .reduce(Math.max, 'most'),
     { onError: 'skip' },
   )
   for (const [at, value] of ['7', '3', 'no number'].entries())

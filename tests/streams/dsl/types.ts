@@ -40,11 +40,13 @@ typed<string | null, string | null>()(lines.leftJoin(customers, (_, customer) =>
 typed<string, string>()(
   orders.join(rates, (order, rate) => order.customer + rate, { by: ({ cents }) => cents }),
 )
-typed<string, number>()(orders.join(lines, (order, line) => order.cents + line.length, { within: '5m' }))
+typed<string, number>()(
+  orders.join(lines, (order, line) => order.cents + line.length, { within: '5m', grace: 0 }),
+)
 typed<string, Order>()(orders.split({ large: ({ cents }) => cents > 9 }).rest)
-typed<Windowed<string>, number>()(grouped.window({ size: '5m' }).count().toStream())
-typed<Windowed<string>, number | null>()(grouped.session({ gap: '5m' }).count().toStream())
-typed<Windowed<string>, number>()(grouped.session({ gap: '5m' }).count().final().toStream())
+typed<Windowed<string>, number>()(grouped.window({ size: '5m', grace: 0 }).count().toStream())
+typed<Windowed<string>, number | null>()(grouped.session({ gap: '5m', grace: 0 }).count().toStream())
+typed<Windowed<string>, number>()(grouped.session({ gap: '5m', grace: 0 }).count().final().toStream())
 typed<string, { country: string }>()(customers.toStream().filter((customer) => customer !== null))
 typed<string, number>()(orders.mapAsync(async ({ cents }) => cents))
 typed<string, number>()(
@@ -129,7 +131,7 @@ customers.toStream().mapValues((customer) => customer.country)
 // @ts-expect-error Only windows have final results.
 grouped.count().final()
 // @ts-expect-error This is no duration.
-grouped.window({ size: '5 minutes' })
+grouped.window({ size: '5 minutes', grace: 0 })
 // @ts-expect-error There is no such branch.
 orders.split({ large: () => true }).small.to('out')
 orders.process<string, number>(({ store, forward }) => (order, key) => {

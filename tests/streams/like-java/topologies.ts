@@ -179,7 +179,8 @@ export const TOPOLOGIES: Record<string, (builder: StreamsBuilder) => void> = {
       .count()
       .toStream()
       .to('out'),
-  'tumbling count': (b) => stream(b, 'a').groupByKey().window({ size: 10 }).count().toStream().to('out'),
+  'tumbling count': (b) =>
+    stream(b, 'a').groupByKey().window({ size: 10, grace: 0 }).count().toStream().to('out'),
   'tumbling reduce with grace': (b) =>
     stream(b, 'a').groupByKey().window({ size: 10, grace: 5 }).reduce(add).toStream().to('out'),
   'hopping aggregate': (b) =>
@@ -190,7 +191,7 @@ export const TOPOLOGIES: Record<string, (builder: StreamsBuilder) => void> = {
       .toStream()
       .to('out'),
   'windows of a new key': (b) =>
-    stream(b, 'a').groupBy(initial).window({ size: 10 }).count().toStream().to('out'),
+    stream(b, 'a').groupBy(initial).window({ size: 10, grace: 0 }).count().toStream().to('out'),
   'filter of windows': (b) =>
     stream(b, 'a')
       .groupByKey()
@@ -199,7 +200,8 @@ export const TOPOLOGIES: Record<string, (builder: StreamsBuilder) => void> = {
       .filter((count) => count === 2)
       .toStream()
       .to('out'),
-  'session count': (b) => stream(b, 'a').groupByKey().session({ gap: 5 }).count().toStream().to('out'),
+  'session count': (b) =>
+    stream(b, 'a').groupByKey().session({ gap: 5, grace: 0 }).count().toStream().to('out'),
   'session reduce with grace': (b) =>
     stream(b, 'a').groupByKey().session({ gap: 5, grace: 10 }).reduce(add).toStream().to('out'),
   'session aggregate': (b) =>
@@ -210,7 +212,7 @@ export const TOPOLOGIES: Record<string, (builder: StreamsBuilder) => void> = {
       .toStream()
       .to('out'),
   'final tumbling': (b) =>
-    stream(b, 'a').groupByKey().window({ size: 10 }).count().final().toStream().to('out'),
+    stream(b, 'a').groupByKey().window({ size: 10, grace: 0 }).count().final().toStream().to('out'),
   'final hopping': (b) =>
     stream(b, 'a')
       .groupByKey()
@@ -250,6 +252,7 @@ export const TOPOLOGIES: Record<string, (builder: StreamsBuilder) => void> = {
       .selectKey(initial)
       .join(stream(b, 'b').selectKey(initial), pair, {
         within: { before: 2, after: 8 },
+        grace: 0,
         name: 'meet',
         store: 'met',
       })
@@ -262,6 +265,7 @@ export const TOPOLOGIES: Record<string, (builder: StreamsBuilder) => void> = {
       .selectKey(initial)
       .leftJoin(stream(b, 'b').selectKey(initial), pair, {
         within: { before: 2, after: 8 },
+        grace: 0,
         name: 'meet',
         store: 'met',
       })
@@ -274,6 +278,7 @@ export const TOPOLOGIES: Record<string, (builder: StreamsBuilder) => void> = {
       .selectKey(initial)
       .outerJoin(stream(b, 'b').selectKey(initial), pair, {
         within: { before: 2, after: 8 },
+        grace: 0,
         name: 'meet',
         store: 'met',
       })
@@ -282,7 +287,7 @@ export const TOPOLOGIES: Record<string, (builder: StreamsBuilder) => void> = {
     stream(b, 'a').outerJoin(stream(b, 'b'), pair, { within: 3, grace: 60 }).to('out'),
   'stream joins itself': (b) => {
     const both = stream(b, 'a')
-    both.join(both, pair, { within: 3 }).to('out')
+    both.join(both, pair, { within: 3, grace: 0 }).to('out')
   },
   'stored table join': (b) =>
     b.table('a').join(b.table('b'), pair, { name: 'meet', store: 'met' }).toStream().to('out'),

@@ -63,7 +63,7 @@ function streamJoin(by: 'key' | 'to'): Job {
   const placed = (events: Events) => (by === 'key' ? events : events.selectKey(to))
   return {
     isFinal: true,
-    build: (left, right) => asKeys(placed(left).leftJoin(placed(right()), pair, { within: 40 })),
+    build: (left, right) => asKeys(placed(left).leftJoin(placed(right()), pair, { within: 40, grace: 0 })),
     compute: (left, right) =>
       early(left).flatMap((event) => {
         const near = right.filter((other) => other[by] === event[by] && Math.abs(other.at - event.at) <= 40)
@@ -88,13 +88,13 @@ export const JOBS: Record<string, Job> = {
   },
   'windows in place': {
     bearsRepeats: true,
-    build: (left) => byStart(left.groupByKey().window({ size: SIZE_MS }).count()),
+    build: (left) => byStart(left.groupByKey().window({ size: SIZE_MS, grace: 0 }).count()),
     compute: (left) => folded(early(left), ({ key, at }) => windowOf(key, at), count),
   },
   'final windows': {
     isFinal: true,
     bearsRepeats: true,
-    build: (left) => byStart(left.groupBy(to).window({ size: SIZE_MS }).count().final()),
+    build: (left) => byStart(left.groupBy(to).window({ size: SIZE_MS, grace: 0 }).count().final()),
     compute: (left) => folded(early(left), (event) => windowOf(event.to, event.at), count),
   },
   'windows of windows': {
@@ -103,12 +103,12 @@ export const JOBS: Record<string, Job> = {
       byStart(
         left
           .groupByKey()
-          .window({ size: SIZE_MS })
+          .window({ size: SIZE_MS, grace: 0 })
           .count()
           .final()
           .toStream()
           .groupBy((_, { key }) => (key < 'd' ? 'low' : 'high'))
-          .window({ size: 5 * SIZE_MS })
+          .window({ size: 5 * SIZE_MS, grace: 0 })
           .reduce((a, b) => a + b)
           .final(),
       ),
@@ -134,7 +134,7 @@ export const JOBS: Record<string, Job> = {
       byStart(
         left
           .groupBy(to)
-          .sliding({ size: SIZE_MS })
+          .sliding({ size: SIZE_MS, grace: 0 })
           .aggregate(() => 0, chain)
           .final(),
       ),
@@ -156,7 +156,7 @@ export const JOBS: Record<string, Job> = {
           .groupBy(to)
           .cogroup(chain)
           .cogroup(right().groupBy(to), chain)
-          .window({ size: SIZE_MS })
+          .window({ size: SIZE_MS, grace: 0 })
           .aggregate(() => 0)
           .final(),
       ),
@@ -271,7 +271,7 @@ export const JOBS: Record<string, Job> = {
       byStart(
         JOBS['timers']!.build(left, () => left)
           .groupBy(() => 'all')
-          .window({ size: SIZE_MS })
+          .window({ size: SIZE_MS, grace: 0 })
           .count(),
       ),
     compute: (left) =>

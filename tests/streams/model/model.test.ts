@@ -6,7 +6,7 @@ import { isSoak, SEED } from '../../support/soak.ts'
 import { Scene } from '../runtime/scene.ts'
 import { MODES, Trial } from './trial.ts'
 
-const SEEDS = Number(process.env['STREAMS_SEEDS'] ?? (isSoak ? 100 : 2))
+const SEEDS = Number(process.env['STREAMS_SEEDS'] ?? (isSoak ? 200 : 4))
 /** A trial mostly waits. */
 const AT_ONCE = 8
 

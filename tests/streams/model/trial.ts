@@ -12,7 +12,7 @@ import { waitUntil } from '../../support/wait-until.ts'
 import type { Scene } from '../runtime/scene.ts'
 import { END_MS, type Event, type Events, type Job, JOBS } from './jobs.ts'
 
-export const MODES = ['defaults', 'at_least_once', 'exactly_once_v2', 'no-transactions'] as const
+export const MODES = ['defaults', 'no-transactions'] as const
 type Mode = (typeof MODES)[number]
 type Side = 'left' | 'right'
 
@@ -195,7 +195,7 @@ export class Trial {
       'session.timeout.ms': SESSION_MS,
       'num.standby.replicas': this.#standbys,
       'heartbeat.interval.ms': 300,
-      ...(this.#mode.includes('once') && { 'processing.guarantee': this.#mode as 'at_least_once' }),
+      ...(this.#mode === 'no-transactions' && { 'processing.guarantee': 'at_least_once' }),
       onWarning: (message) =>
         message.includes('Give each store a name') || this.#story.push(`(${message.slice(0, 120)})`),
       onRestore() {},

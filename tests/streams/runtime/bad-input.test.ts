@@ -152,7 +152,7 @@ describe('a changed topology', () => {
     const topic = await scene.topic('in')
     const windowsOf = (size: number): Topology => {
       const builder = new StreamsBuilder()
-      builder.stream(topic).groupByKey().window({ size }).count('windows')
+      builder.stream(topic).groupByKey().window({ size, grace: 0 }).count('windows')
       return builder.build()
     }
     await scene.write(topic, [{ key: 'k', value: '' }])

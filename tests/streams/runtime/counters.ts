@@ -15,7 +15,6 @@ export class Counters {
 
   constructor(config: StreamsConfig) {
     this.#config = {
-      'processing.guarantee': 'exactly_once_v2',
       'statestore.cache.max.bytes': 0,
       'session.timeout.ms': 6000,
       ...config,

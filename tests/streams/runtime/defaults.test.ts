@@ -15,7 +15,6 @@ import { built, numbers, Scene } from './scene.ts'
 import { randomFrom } from '../../support/seeded-random.ts'
 
 const scene = new Scene()
-const DEFAULTS = { 'processing.guarantee': 'at_least_once' } as const
 const DAY_MS = 86_400_000
 const BY_VALUE = { timestamp: Number }
 
@@ -25,7 +24,7 @@ async function finalCounts(partitions = 1) {
     b
       .stream(input, BY_VALUE)
       .groupBy(() => 'all')
-      .window({ size: 1000 })
+      .window({ size: 1000, grace: 0 })
       .count('counts')
       .final({ name: 'closed' })
       .toStream()
@@ -46,7 +45,7 @@ test.each([50 * 60_000, 5 * 365 * 86_400_000])(
     const [{ out, topology, write }, deadLetter] = [await finalCounts(), await scene.topic('dead')]
     const wild = Date.now() + aheadMs
     await write([1, wild, 2, 3, 1000])
-    await scene.start({ ...DEFAULTS, onError: { deadLetter } }, topology)
+    await scene.start({ onError: { deadLetter } }, topology)
     expect([await scene.values(out, 1), await scene.values(deadLetter, 1)]).toEqual([['3'], [String(wild)]])
   },
 )
@@ -54,7 +53,7 @@ test.each([50 * 60_000, 5 * 365 * 86_400_000])(
 test('window.quiet.ms closes the last window, and a later record for it goes to late.records.topic', async () => {
   const [{ out, topology, write }, late] = [await finalCounts(3), await scene.topic('late')]
   await write([900, 901])
-  await scene.start({ ...DEFAULTS, 'window.quiet.ms': 100, 'late.records.topic': late }, topology)
+  await scene.start({ 'window.quiet.ms': 100, 'late.records.topic': late }, topology)
   expect(await scene.values(out, 1)).toEqual(['2'])
   await write([902], 1)
   expect(await scene.values(late, 1)).toEqual(['902'])
@@ -62,7 +61,7 @@ test('window.quiet.ms closes the last window, and a later record for it goes to 
 
 test('records that wait for another partition go to disk, and count once after a restart', async () => {
   const { out, topology, write } = await finalCounts(2)
-  const config = { ...DEFAULTS, 'max.task.idle.ms': 600_000, 'statestore.cache.max.bytes': 100_000 }
+  const config = { 'max.task.idle.ms': 600_000, 'statestore.cache.max.bytes': 100_000 }
   await write(numbers(20_000))
   const first = await scene.start(config, topology)
   await waitUntil(
@@ -93,16 +92,14 @@ test('with disorder and equal times, the same records are late for one process a
       b
         .stream(input)
         .groupBy(() => 'all')
-        .window({ size: 10 })
+        .window({ size: 10, grace: 0 })
         .reduce((a, id) => `${a} ${id}`)
         .final()
         .toStream()
         .to(out),
     )
     await Promise.all(
-      Array.from({ length }, () =>
-        scene.start({ ...DEFAULTS, 'application.id': `${scene.name}.by${length}` }, topology),
-      ),
+      Array.from({ length }, () => scene.start({ 'application.id': `${scene.name}.by${length}` }, topology)),
     )
     return scene.values(out, 31)
   }
@@ -114,7 +111,7 @@ test('with disorder and equal times, the same records are late for one process a
 test('an old open window comes back from its changelog, which has no retention by the wall clock', async () => {
   const { out, topology, write } = await finalCounts()
   await write([1, 1000, 1001])
-  const first = await scene.start(DEFAULTS, topology)
+  const first = await scene.start({}, topology)
   await scene.values(out, 1)
   await first.close()
   expect(
@@ -123,13 +120,13 @@ test('an old open window comes back from its changelog, which has no retention b
     ),
   ).toContain('"name":"retention.ms","value":"-1"')
   await write([1002, 2000])
-  await scene.start({ ...DEFAULTS, 'state.dir': scene.newPath('state') }, topology)
+  await scene.start({ 'state.dir': scene.newPath('state') }, topology)
   expect(await scene.values(out, 2)).toEqual(['1', '3'])
 })
 
 test('a changelog whose retention may have deleted open windows is refused', async () => {
   const { out, topology, write } = await finalCounts()
-  const config = { ...DEFAULTS, 'topic.retention.ms': 365 * DAY_MS }
+  const config = { 'topic.retention.ms': 365 * DAY_MS }
   await write([1, 1000])
   const first = await scene.start(config, topology)
   await scene.values(out, 1)
@@ -180,13 +177,46 @@ test.each([0, 3])(
   },
 )
 
-test('a producer that cannot have transactions runs without them, and warns', async () => {
+test('a producer that cannot have transactions stops, and runs with the advised guarantee', async () => {
   const tally = await scene.tally(1)
-  await scene.start({ ...DEFAULTS, acks: 1 } as typeof DEFAULTS)
+  const config = { 'producer.acks': 1 }
+  const failure = await scene.failureOf(config)
+  expect(failure).toMatch(/needs transactions.* not acks=1\. Remove that setting\./)
+  await scene.start({
+    ...config,
+    'processing.guarantee': /guarantee=(\w+)/.exec(failure)![1] as 'at_least_once',
+  })
   await tally.write('a a')
   await tally.counted()
-  expect(scene.warnings.join()).toMatch(/runs without transactions: .* not acks=1\. After/)
+  expect(scene.warnings.join()).toContain('may count records twice')
 })
+
+test.each(['window', 'sliding', 'session'] as const)(
+  '%s: a longer grace opens no closed window again',
+  async (kind) => {
+    const input = await scene.topic('in')
+    async function lateAfter(grace: number, times: number[]): Promise<number> {
+      await scene.write(
+        input,
+        times.map((time) => ({ key: 'k', value: String(time) })),
+      )
+      const topology = built((b) => {
+        const groups = b.stream(input, BY_VALUE).groupByKey()
+        return (
+          kind === 'session' ? groups.session({ gap: 1000, grace }) : groups[kind]({ size: 1000, grace })
+        ).count('counts')
+      })
+      const streams = await scene.start({}, topology)
+      await waitUntil(() => streams.status().processed === times.length, 'the records are processed')
+      const { late } = streams.status().badRecords
+      await streams.close()
+      return late
+    }
+    expect(await lateAfter(0, [1100, 1200, 5000])).toBe(0)
+    // The first record's window has closed. The last record's window is open because of the new grace.
+    expect(await lateAfter(60_000, [1300, 20_000, 10_000])).toBe(1)
+  },
+)
 
 test('a tombstone does not hold up a table whose times come from its values', async () => {
   const [rows, input, out] = [await scene.topic('rows'), await scene.topic('in'), await scene.topic('out')]
@@ -197,7 +227,7 @@ test('a tombstone does not hold up a table whose times come from its values', as
   ])
   await scene.write(input, [{ key: 'b', value: '3' }])
   await scene.start(
-    DEFAULTS,
+    {},
     built((b) =>
       b
         .stream(input, BY_VALUE)
@@ -236,17 +266,17 @@ test('state is refused with another serde, and without the offsets of its group'
         .to(out),
     )
   await scene.write(input, [{ key: 'a', value: 'x' }])
-  const first = await scene.start(DEFAULTS, counting({ value: long }))
+  const first = await scene.start({}, counting({ value: long }))
   await scene.values(out, 1)
   await first.close()
-  expect(await scene.failureOf(DEFAULTS, counting({ value: double }))).toContain(
+  expect(await scene.failureOf({}, counting({ value: double }))).toContain(
     'values in store counts were written as long',
   )
-  expect(await scene.failureOf(DEFAULTS, counting({ key: json(), value: long }))).toContain(
+  expect(await scene.failureOf({}, counting({ key: json(), value: long }))).toContain(
     'keys in store counts were written as text',
   )
   await deleteGroup(scene.cluster, scene.name)
-  const failure = await scene.failureOf(DEFAULTS, counting({ value: long }))
+  const failure = await scene.failureOf({}, counting({ value: long }))
   expect(failure).toContain('has no offsets, but its stores have state')
   await scene.follow(
     failure.replace('--to-datetime TIME', `--to-datetime ${new Date().toISOString()}`),
@@ -254,7 +284,7 @@ test('state is refused with another serde, and without the offsets of its group'
   )
   await scene.write(input, [{ key: 'a', value: 'x' }])
   async function countAfter(processed: number): Promise<unknown> {
-    const streams = await scene.start(DEFAULTS, counting({ value: long }))
+    const streams = await scene.start({}, counting({ value: long }))
     await waitUntil(() => streams.status().processed === processed, 'the records are counted')
     const count = streams.store('counts').get('a')
     await streams.close()
@@ -270,7 +300,7 @@ test('a table with another partitioner is refused beside a stream with a new key
   await scene.write(rows, [{ key: 'a', value: 'x', partition: 1 - partitionOfKey('a', 2) }])
   expect(
     await scene.failureOf(
-      DEFAULTS,
+      {},
       built((b) => b.stream(input).selectKey(String).join(b.table(rows))),
     ),
   ).toContain('repartition()')
@@ -296,7 +326,7 @@ test('a count over topics with different numbers of partitions is refused', asyn
   const topics = [await scene.topic('a', 2), await scene.topic('b', 3)]
   expect(
     await scene.failureOf(
-      DEFAULTS,
+      {},
       built((b) => b.stream(topics).groupByKey().count()),
     ),
   ).toContain('repartition(')
@@ -317,7 +347,7 @@ test('the tables of a join by foreign key may differ in their partitions, and a 
     numbers(6).map((id) => ({ key: `o${id}`, value: `n${id}` })),
   )
   const streams = await scene.start(
-    DEFAULTS,
+    {},
     built((b) =>
       b.table(orders).join(b.table(notes), undefined, { by: String, store: 'joined' }).toStream().to(out),
     ),

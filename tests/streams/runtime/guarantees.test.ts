@@ -1,9 +1,9 @@
 /** One quick case for each guard against lost or wrong results. The heavy suites test them under faults. */
-import { listGroupOffsets } from '../../../client/api.ts'
+import { LATEST, listGroupOffsets, listOffsets } from '../../../client/api.ts'
 import { StreamsBuilder } from '../../../streams/api.ts'
 import { writeAborted } from '../../support/aborted-records.ts'
 import { waitUntil } from '../../support/wait-until.ts'
-import { Scene } from './scene.ts'
+import { built, Scene } from './scene.ts'
 
 const scene = new Scene()
 
@@ -14,12 +14,39 @@ async function copying(outputSettings = {}) {
   return { input, output, topology: builder.build() }
 }
 
-test('aborted input is not processed', async () => {
-  const { input, output, topology } = await copying()
-  await writeAborted(scene.cluster, { topic: input, value: '1' })
-  await scene.write(input, [{ value: '2' }])
-  await scene.start({}, topology)
-  expect(await scene.values(output, 1)).toEqual(['2'])
+test.each(['exactly_once_v2', 'at_least_once'] as const)(
+  '%s: aborted input is not processed',
+  async (guarantee) => {
+    const { input, output, topology } = await copying()
+    await writeAborted(scene.cluster, { topic: input, value: '1' })
+    await scene.write(input, [{ value: '2' }])
+    await scene.start({ 'processing.guarantee': guarantee }, topology)
+    expect(await scene.values(output, 1)).toEqual(['2'])
+  },
+)
+
+test('a topology without stores writes each result once, although its first process fails before a commit', async () => {
+  const [input, output] = [await scene.topic('in'), await scene.topic('out')]
+  const copy = (failing: string) =>
+    built((b) =>
+      b
+        .stream(input)
+        .peek((value) => {
+          if (value === failing) throw new Error('planned')
+        })
+        .to(output),
+    )
+  await scene.write(input, [{ value: 'a' }])
+  const first = await scene.start({ 'commit.interval.ms': 30_000 }, copy('b'))
+  const end = { topic: output, partition: 0, timestamp: LATEST }
+  await waitUntil(
+    async () => (await listOffsets(scene.cluster, [end])).some((one) => !one.error && one.offset > 0),
+    'the result is in the log',
+  )
+  await scene.write(input, [{ value: 'b' }])
+  await expect(first.ended).rejects.toThrow('planned')
+  await scene.start({}, copy('none'))
+  expect(await scene.values(output, 2)).toEqual(['a', 'b'])
 })
 
 test('aborted records of a changelog are not restored', async () => {

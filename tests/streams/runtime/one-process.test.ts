@@ -34,7 +34,9 @@ test.each(['exactly_once_v2', 'at_least_once'] as const)(
     // Each of the two changelogs may end with the marker of a transaction.
     expect(restored[1]).toBeLessThanOrEqual(2)
     expect(restored[2]).toBeGreaterThanOrEqual(100)
-    expect(scene.warnings).toEqual([])
+    expect(scene.warnings).toEqual(
+      guarantee === 'at_least_once' ? Array(3).fill(expect.stringContaining('may count records twice')) : [],
+    )
   },
 )
 
@@ -162,9 +164,13 @@ test.each([
     builder
       .stream(orders)
       .selectKey((id) => id)
-      .leftJoin(builder.stream(payments), (_, paid) => paid ?? 'unpaid', { within: 20, store: 'join' })
+      .leftJoin(builder.stream(payments), (_, paid) => paid ?? 'unpaid', {
+        within: 20,
+        grace: 0,
+        store: 'join',
+      })
       .groupBy((paid) => paid)
-      .window({ size: 1000, retention: '1h' })
+      .window({ size: 1000, retention: '1h', grace: 0 })
       .count('windows')
     const streams = await scene.start(
       { 'processing.guarantee': guarantee, 'max.task.idle.ms': idleMs },
@@ -191,7 +197,7 @@ test('with max.task.idle.ms, a record waits for an earlier one that reaches anot
   builder
     .stream(input)
     .groupBy(() => 'all')
-    .window({ size: 10 })
+    .window({ size: 10, grace: 0 })
     .reduce((a, b) => a + b, 'windows')
     .toStream()
     .to(out)
@@ -256,7 +262,7 @@ test('a window that has closed stays closed in the next process', async () => {
   builder
     .stream(input)
     .groupByKey()
-    .window({ size: 10 })
+    .window({ size: 10, grace: 0 })
     .count('windows')
     .final({ name: 'final' })
     .toStream()

@@ -65,7 +65,7 @@ test('a window waits for the timers of other tasks', async () => {
     built((b) =>
       alarmsOf(b.stream(input))
         .groupBy(() => 'all')
-        .window({ size: 10 })
+        .window({ size: 10, grace: 0 })
         .count()
         .final()
         .toStream()
@@ -153,7 +153,7 @@ test('an open window does not pause the writer of a table', async () => {
       b.stream(input)
         .join(table)
         .groupByKey()
-        .window({ size: 10 })
+        .window({ size: 10, grace: 0 })
         .count()
         .final()
         .toStream()

@@ -52,11 +52,11 @@ export class Scene {
         ...QUICK_GROUPS,
         // Many inputs have timestamps in 1970. The first check of retention would delete them under whichever test is running.
         'log.initial.task.delay.ms': '86400000',
+        'transaction.state.log.replication.factor': '1',
         ...settings,
         listeners: `PLAINTEXT://127.0.0.1:${this.proxy.target}`,
         'advertised.listeners': `PLAINTEXT://${address}`,
         'offsets.topic.replication.factor': '1',
-        'transaction.state.log.replication.factor': '1',
         'transaction.state.log.min.isr': '1',
       })
       await this.brokers.start(1)
@@ -96,7 +96,6 @@ export class Scene {
     const streams = new Streams(topology, {
       'application.id': this.name,
       'bootstrap.servers': this.cluster.settings.bootstrap,
-      'processing.guarantee': 'exactly_once_v2',
       'state.dir': this.stateDir,
       'commit.interval.ms': 20,
       'heartbeat.interval.ms': 50,

@@ -17,19 +17,14 @@ test.each([
   [{ 'bootstrap.servers': undefined }, 'bootstrap.servers is missing'],
   [{ 'commit.interval.ms': '5s' }, 'It must be a whole number'],
   [{ 'producer.acks': 0 }, 'cannot work with acks=0'],
-  [
-    { 'processing.guarantee': 'exactly_once_v2', 'transaction.timeout.ms': 50 },
-    'must be above commit.interval.ms',
-  ],
+  [{ 'transaction.timeout.ms': 50 }, 'must be above commit.interval.ms'],
 ])('%j is refused', async (config, message) => {
   await expect(read(config)).rejects.toThrow(message)
 })
 
-test('transactions that the user has not asked for fit the other settings', async () => {
+test('the timeout of transactions fits the other settings', async () => {
   expect((await read({ 'session.timeout.ms': 60_000 })).producer.transactionTimeoutMs).toBe(60_100)
-  expect((await read({ 'commit.interval.ms': 900, 'transaction.timeout.ms': 800 })).commitIntervalMs).toBe(
-    400,
-  )
+  expect((await read({ 'commit.interval.ms': 3_600_000 })).producer.transactionTimeoutMs).toBe(610_000)
 })
 
 test('a key replaces the key of a file, and a prefix replaces the plain key', async () => {

@@ -91,6 +91,20 @@ test('a sum behind a join by foreign key rolls from the last release and back, w
   await expect(untilSums(running, `a${round}=30,b${round}=30`)).resolves.toBeUndefined()
 }, 120_000)
 
+test('a topology without stores rolls from the last release, which gives it no transactions', async () => {
+  const output = await scene.topic('out')
+  const copy: Steps = (builder) => builder.stream(orders).to(output)
+  let running = await start('last', copy)
+  for (const [round, version] of ['present', 'last'].entries()) {
+    const [next] = await Promise.all([start(version, copy), write(orders, 60, (id) => `${round} a${id}`)])
+    await waitUntil(() => tasksOf(next).length === 1, 'both processes work')
+    await Promise.all([running.close(), write(orders, 60, (id) => `${round} b${id}`)])
+    running = next
+  }
+  const values = await scene.values(output, 240)
+  expect([values.length, new Set(values).size]).toEqual([240, 240])
+})
+
 /** Runs until it has processed a new record. */
 async function deploy(version: string, steps: Steps, config = {}): Promise<void> {
   await scene.write(orders, [{ partition: 0, key: '{"id":1}', value: '{"op":"c","after":{}}' }])

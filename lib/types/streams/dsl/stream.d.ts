@@ -24,8 +24,8 @@ interface JoinWindow {
         readonly before: Duration;
         readonly after: Duration;
     };
-    /** How long the join waits for records that come out of order. Default: 0. */
-    readonly grace?: Duration;
+    /** How long the join waits for records that come out of order. */
+    readonly grace: Duration;
 }
 export interface StreamJoinOptions<K, V, O> extends JoinWindow, StoreOptions<K, V> {
     readonly otherValue?: SerdeFor<O>;

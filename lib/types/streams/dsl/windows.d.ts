@@ -2,8 +2,8 @@
 import { type Duration } from '../duration.js';
 import { type Slicing } from '../operators/aggregations.js';
 interface Lateness {
-    /** How long a window still takes records after its end, in stream time. Default: 0. */
-    readonly grace?: Duration;
+    /** How long a window still takes records after its end, in stream time. Later records are left out. */
+    readonly grace: Duration;
     /** How long the store keeps a window for queries and joins. Default and minimum: the size or the gap, plus the grace. A join adds a day to the default. */
     readonly retention?: Duration;
 }
@@ -23,4 +23,6 @@ export interface SlidingOptions extends Lateness {
 export declare function windowsOf(options: WindowOptions): Slicing;
 export declare function slidingWindowsOf(options: SlidingOptions): Slicing;
 export declare function sessionsOf(options: SessionOptions): Slicing;
+/** The grace has no default: a short one leaves out records, and a long one delays final results. */
+export declare function graceMsOf(method: string, grace: Duration | undefined): number;
 export {};

@@ -6,9 +6,9 @@ export interface StreamsConfig {
     /** Processes with the same id share the work. It names the group, and begins the names of the internal topics. */
     readonly 'application.id': string;
     readonly 'bootstrap.servers'?: string | readonly string[];
-    /** A topology with stores uses transactions in both cases. Only with exactly_once_v2 it ends if it cannot have them. */
+    /** Default: exactly_once_v2, which needs transactions. With at_least_once, records may count twice after a failure. */
     readonly 'processing.guarantee'?: 'at_least_once' | 'exactly_once_v2';
-    /** Default: 1 s, or 100 ms with exactly_once_v2 or a repartition topic. */
+    /** Default: 100 ms, or 1 s with at_least_once and no repartition topic. */
     readonly 'commit.interval.ms'?: Whole;
     /** Several processes may share it. Default: ~/.local/state/brokerkit/streams. */
     readonly 'state.dir'?: string;
@@ -55,7 +55,6 @@ export type Settings = Readonly<Awaited<ReturnType<typeof settingsOf>>>;
 export declare function settingsOf(config: StreamsConfig, topology: Topology): Promise<{
     applicationId: string;
     isExactlyOnce: boolean;
-    needsTransactions: boolean;
     commitIntervalMs: number;
     holdsUpdates: boolean;
     memoryBytes: number;
@@ -64,7 +63,6 @@ export declare function settingsOf(config: StreamsConfig, topology: Topology): P
     standbys: number;
     acceptableLag: number;
     maxIdleMs: number;
-    isIdleSet: boolean;
     formerMarks: readonly string[];
     acceptedChange: string | undefined;
     quietMs: number | undefined;

@@ -4,6 +4,7 @@ import { type StorePlan, type Topology } from '../topology/plan.js';
 import type { Settings } from './settings.js';
 import { StoreHistory } from './store-history.js';
 import type { Feed } from './restorer.js';
+export declare const UNKNOWN_TOPIC = 3;
 export declare class Topics {
     #private;
     /** The topics that tasks read. */

@@ -1,9 +1,6 @@
-import { type Cluster, type Consumer, type DeliveryCallback, type PartitionOffset, Producer, type ProducerRecord } from '../../client/api.js';
-import type { Settings } from './settings.js';
+import { type Consumer, type DeliveryCallback, type PartitionOffset, Producer, type ProducerRecord } from '../../client/api.js';
 import type { StreamsContext } from './context.js';
 export declare function transactionalIdOf(applicationId: string, processId: string): string;
-/** An application that has not asked for exactly once also runs where it cannot have transactions. */
-export declare function withPossibleGuarantee(cluster: Cluster, settings: Settings, processId: string): Promise<Settings>;
 export declare class Writer {
     #private;
     /** Whether there are records since the last commit. */

@@ -35,6 +35,11 @@ export declare function keyValueLayout(spec: StoreSpec): Layout;
 export declare function windowRowKey(key: Packed, startMs: number, sequence?: number): Packed;
 export declare function windowLayout(spec: StoreSpec, sizeMs: number, retentionMs: number): TimedLayout;
 export declare function sessionLayout(spec: StoreSpec, retentionMs: number): TimedLayout;
+/**
+ * Returns a function that takes the earliest row time that the grace leaves open, and returns the earliest one that has never closed.
+ * The two differ after a deploy with a longer grace. The rows of closed windows may be gone then, so a late record would start them anew.
+ */
+export declare function neverReopened(context: NodeContext, { name }: TimedLayout): (firstOpenMs: number) => number;
 /** The rows of windows or sessions in one task. As in Java, the retention counts back from the latest time in the store. */
 export declare class RetainedRows {
     #private;
