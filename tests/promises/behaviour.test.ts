@@ -12,6 +12,7 @@ import { slowTest } from '../support/slow-test.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { clientScenarios } from './behaviour/client.ts'
 import { DIFFERENCES } from './behaviour/differences.ts'
+import type { Edit } from './behaviour/manuals.ts'
 import { schemasScenarios, testingScenarios } from './behaviour/other-libraries.ts'
 import { streamsScenarios } from './behaviour/streams.ts'
 import { type Result, ROOT, type Scenarios, Trial } from './behaviour/trial.ts'
@@ -28,9 +29,14 @@ function scenariosOf(folder: string): Scenarios {
   return { ...streamsScenarios(folder), ...clientScenarios(folder), ...schemasScenarios(folder) }
 }
 
-async function resultOf(scenario: Scenarios[string], brokerkit: string): Promise<Result> {
+async function resultOf(
+  scenario: Scenarios[string],
+  brokerkit: string,
+  edits: readonly Edit[] = [],
+): Promise<Result> {
   const cluster = new Cluster({ bootstrap: server.broker.address })
   const trial = new Trial(newPath('app'), brokerkit, cluster, server.url)
+  trial.edits = edits
   try {
     return await scenario(trial)
   } catch (cause) {
@@ -41,8 +47,13 @@ async function resultOf(scenario: Scenarios[string], brokerkit: string): Promise
 }
 
 async function compare(name: string, scenario: Scenarios[string]): Promise<void> {
-  const [former, today] = await Promise.all([resultOf(scenario, released), resultOf(scenario, ROOT)])
-  const { was, is } = accepted[name] ?? {}
+  const { was, is, stop } = accepted[name] ?? {}
+  const [former, today, failure = ''] = await Promise.all([
+    resultOf(scenario, released),
+    resultOf(scenario, ROOT, stop?.edits),
+    stop && resultOf(scenario, ROOT).then(() => 'It has not stopped.', String),
+  ])
+  expect(failure).toContain(stop?.words ?? '')
   expect(former).toEqual({ ...former, ...was })
   expect(today).toEqual({ ...former, ...is })
 }

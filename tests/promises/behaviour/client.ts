@@ -19,7 +19,6 @@ export function clientScenarios(folder: string): Scenarios {
   const withWork = (text: string): string =>
     edited(manual.take(text), ['JSON.parse(String(value))', 'await work($&)'])
   const ownLoop = withWork('await consumer.poll(')
-  // Programs with a plain close must go on working, although the manual no longer shows it.
   const loop = ownLoop.replace("close({ commit: 'handled' })", 'close()')
   const withoutCommit = edited(loop, ['await consumer.commit()', ''])
   const readers = {
@@ -30,6 +29,11 @@ export function clientScenarios(folder: string): Scenarios {
         "{ for (const row of rows) console.log('Inserting', await work(row)) }",
       ]),
     }),
+    'migrated from KafkaJS': edited(
+      new Manual(folder, 'migrate-from-kafkajs').take('new Consumer('),
+      [/^.*?(?=const consumer)/s, ''],
+      ['String(value)', 'await work(Number(value))'],
+    ),
     'own loop': ownLoop,
     transform: withWork('await transform('),
     'own transactions': edited(manual.take('.sendOffsets('), [
@@ -58,6 +62,11 @@ export function clientScenarios(folder: string): Scenarios {
     'own loop that stops at once: a signal': (trial) => interrupt(trial, connect + hasty, EVENTS['a signal']),
     'own loop without commit(): a signal': (trial) =>
       interrupt(trial, connect + withoutCommit, EVENTS['a signal']),
+    'run without options: a late start and an aborted transaction': (trial) =>
+      startLate(
+        trial,
+        connect + manual.take('consumer.run(').replaceAll(/(autoOffsetReset|readCommitted): .*/g, ''),
+      ),
     async 'a properties file'(trial) {
       return outputOf(trial.start(connect, properties))
     },
@@ -81,6 +90,20 @@ async function fill(trial: Trial): Promise<void> {
     'orders',
     BACKLOG.map((value) => ({ value })),
   )
+}
+
+async function startLate(trial: Trial, code: string): Promise<Result> {
+  await fill(trial)
+  const program = trial.start(code)
+  const has = (order: string): boolean => program.lines().includes(`Packing ${order}`)
+  await program.until('a live order', async () => {
+    await trial.write('orders', [{ value: LAST }])
+    return has(LAST)
+  })
+  await trial.writeAborted('orders', '-1')
+  await trial.write('orders', [{ value: '-2' }])
+  await program.until('the last order', () => has('-2'))
+  return { exit: await program.stop(), early: has('0'), aborted: has('-1') }
 }
 
 async function interrupt(trial: Trial, code: string, action: string): Promise<Result> {

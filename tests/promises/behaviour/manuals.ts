@@ -30,8 +30,10 @@ export class Manual {
   }
 }
 
+export type Edit = readonly [text: string | RegExp, replacement: string]
+
 /** Changes an example as a user might. */
-export function edited(code: string, ...edits: (readonly [string | RegExp, string])[]): string {
+export function edited(code: string, ...edits: Edit[]): string {
   return edits.reduce((before, [text, replacement]) => {
     const after = before.replace(text, replacement)
     if (after === before)

@@ -12,12 +12,14 @@ import {
   Producer,
 } from '../../../client/api.ts'
 import { readBack } from '../../client/producer/read-back.ts'
+import { writeAborted } from '../../support/aborted-records.ts'
 import { waitUntil } from '../../support/wait-until.ts'
+import { type Edit, edited } from './manuals.ts'
 
 export const ROOT = path.resolve(import.meta.dirname, '../../..')
 /** The manuals' topics, groups and applications. */
 const NAMES =
-  /'(?=(orders|invoices|packing|archive|billing|billing-1|lines|counts|word-count|customers|hourly-sales|trips)')/g
+  /'(?=(orders|invoices|packing|loading|archive|billing|billing-1|lines|counts|word-count|customers|hourly-sales|trips)')/g
 const TIMEOUT_MS = 120_000
 
 /** What the application has achieved. It must not depend on timing, or on the words of a message. */
@@ -38,6 +40,8 @@ export interface Program {
 export class Trial {
   /** Of all its programs. */
   stderr = ''
+  /** They apply to each program. */
+  edits: readonly Edit[] = []
   readonly #folder: string
   readonly #prefix: string
   readonly #cluster: Cluster
@@ -75,6 +79,10 @@ export class Trial {
     await this.#producer.sendAll(records.map((record) => ({ ...record, topic: this.#prefix + topic })))
   }
 
+  writeAborted(topic: string, value: string): Promise<void> {
+    return writeAborted(this.#cluster, { topic: this.#prefix + topic, value }, this.#prefix)
+  }
+
   read(topic: string): Promise<ConsumedRecord[]> {
     return readBack(this.#cluster, this.#prefix + topic)
   }
@@ -98,7 +106,7 @@ export class Trial {
   }
 
   start(...code: string[]): Program {
-    this.save('app.mjs', code.join('\n'))
+    this.save('app.mjs', edited(code.join('\n'), ...this.edits))
     return this.node('app.mjs')
   }
 
