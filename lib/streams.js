@@ -905,15 +905,19 @@ function ordersOf(groups, isFormer = false) {
       joinedStores: isFirst(node) && !feedClocks.has(node) && !loops.includes(node) ? joinedStores(node) : [],
       feeders: [...reached(feeding(node), parents)].flatMap(topicsOf)
     });
+    const unordered = unreliable.filter((node) => group.includes(node) && !isBehind(node, unreliable));
     return {
       nodes: new Map(group.map((node) => [node.plan.name, nodeOrder(node)])),
       sources: new Map(
         group.filter((node) => node.plan.kind === "source" && isOrdered(node)).map((node) => [node.plan.name, sourceOrder(node)])
       ),
       clockTopics: [...upstream(clocks)].flatMap(topicsOf).flatMap(({ name, isRepartition }) => isRepartition ? [] : name),
+      refusals: unordered.filter(({ traits }) => isBehindForeignKey(traits.table)).map(
+        ({ plan }) => `Step ${plan.name} joins a stream with the result of a join by foreign key, and cannot wait for that result. After a stop and in a replay, many records find no row or an outdated one. Join the stream with one table after the other instead: stream.join(first, \u2026).selectKey(foreignKey).join(second, \u2026).`
+      ),
       warnings: [
-        ...unreliable.filter((node) => group.includes(node) && !isBehind(node, unreliable)).map(
-          ({ plan, traits }) => isBehindForeignKey(traits.table) ? `Step ${plan.name} joins a stream with the result of a join by foreign key, and cannot wait for that result. After a stop and in a replay, many records find no row or an outdated one. Join the stream with one table after the other instead: stream.join(first, \u2026).selectKey(foreignKey).join(second, \u2026).` : `Step ${plan.name} depends on the order of the updates of a join by foreign key, so a backlog or a replay may give other results. For a sum, call groupBy() on the joined table, without toStream(). For a window, join a stream with one table after the other.`
+        ...unordered.filter(({ traits }) => !isBehindForeignKey(traits.table)).map(
+          ({ plan }) => `Step ${plan.name} depends on the order of the updates of a join by foreign key, so a backlog or a replay may give other results. For a sum, call groupBy() on the joined table, without toStream(). For a window, join a stream with one table after the other.`
         ),
         ...loops.filter((node) => group.includes(node) && isOrdered(node)).flatMap(topicsOf).filter(({ name }) => name.endsWith("-repartition")).map(
           ({ name }) => `The records of topic ${name} return to the tasks that they came from, so the other inputs of these tasks cannot wait for them. Later joins, windows and folds may give other results in a replay. To keep the order, call repartition() on the other inputs too.`
@@ -5282,6 +5286,7 @@ async function settingsOf2(config, topology) {
   );
   const stepMs = Math.min(consumer.sessionTimeoutMs, MAX_STEP_MS);
   const cacheBytes = own.integer("statestore.cache.max.bytes") ?? own.integer("cache.max.bytes.buffering");
+  const accepted = own.text("accept.warnings")?.match(/\w+/g) ?? [];
   own.choice("topology.optimization", ["none"]);
   const settings = {
     applicationId,
@@ -5319,7 +5324,8 @@ async function settingsOf2(config, topology) {
     },
     onError,
     warn,
-    warnUntilAccepted: warnerWithout(own.text("accept.warnings"), warn),
+    warnUntilAccepted: warnerWithout(accepted, warn),
+    refuseUntilAccepted: refuserWithout(accepted),
     onRestore: onRestore ?? ((progress) => void (progress.elapsedMs >= 1e3 && say(progressText(progress))))
   };
   for (const name of names)
@@ -5341,13 +5347,21 @@ async function settingsOf2(config, topology) {
   return settings;
 }
 function warnerWithout(accepted, warn) {
-  const silent = new Set(accepted?.match(/\w+/g));
+  const silent = new Set(accepted);
   return (message, subject = message) => {
     const token = tokenOf([subject]);
     if (!silent.has(token))
       warn(`${message}
 If all is well, add ${token} to accept.warnings to end this warning.`);
     silent.add(token);
+  };
+}
+function refuserWithout(accepted) {
+  return (message) => {
+    const token = tokenOf([message]);
+    if (!accepted.includes(token))
+      throw new StreamsError(`${message}
+To run it as it is, add ${token} to accept.warnings.`);
   };
 }
 function consumerOf(properties, isExactlyOnce) {
@@ -5608,7 +5622,8 @@ function entriesOf3({ offset, metadata = "" }) {
 }
 
 // streams/runtime/topics.ts
-var [UNKNOWN_TOPIC, NOT_AUTHORIZED] = [3, 29];
+var UNKNOWN_TOPIC = 3;
+var NOT_AUTHORIZED = 29;
 var DAY_MS3 = 864e5;
 var SPREAD_MS = 5e3;
 var Topics = class {
@@ -9856,6 +9871,10 @@ var KafkaStreams = class {
     const topology = this.#topology;
     const settings = await settingsOf2(this.#config, topology);
     if (this.#stop.signal.aborted) return;
+    for (const { order } of settings.maxIdleMs < 0 ? [] : topology.subtopologies) {
+      for (const refusal of order.refusals) settings.refuseUntilAccepted(refusal);
+      for (const warning of order.warnings) settings.warnUntilAccepted(warning);
+    }
     const cluster = new import_api19.Cluster({ ...settings.cluster, onRetry: outageWarner(settings) });
     const ended = new AbortController();
     const context = this.#context = {
@@ -9877,9 +9896,6 @@ var KafkaStreams = class {
       await context.topics.prepare(context.folder.formerNote.changelogs ?? []);
       await context.schemas.open();
       await previewInputs(context, this.#stop.signal);
-      if (settings.maxIdleMs >= 0)
-        for (const { order } of topology.subtopologies)
-          order.warnings.forEach((warning) => settings.warnUntilAccepted(warning));
       const offsets = await (0, import_api19.listGroupOffsets)(cluster, settings.applicationId);
       const own = offsets.filter(({ topic }) => context.topics.sources.includes(topic));
       await checkGuarantee(context);

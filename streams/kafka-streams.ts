@@ -175,6 +175,10 @@ export class KafkaStreams {
     const topology = this.#topology
     const settings = await settingsOf(this.#config, topology)
     if (this.#stop.signal.aborted) return
+    for (const { order } of settings.maxIdleMs < 0 ? [] : topology.subtopologies) {
+      for (const refusal of order.refusals) settings.refuseUntilAccepted(refusal)
+      for (const warning of order.warnings) settings.warnUntilAccepted(warning)
+    }
     const cluster = new Cluster({ ...settings.cluster, onRetry: outageWarner(settings) })
     const ended = new AbortController()
     const context: StreamsContext = (this.#context = {
@@ -196,9 +200,6 @@ export class KafkaStreams {
       await context.topics.prepare(context.folder.formerNote.changelogs ?? [])
       await context.schemas.open()
       await previewInputs(context, this.#stop.signal)
-      if (settings.maxIdleMs >= 0)
-        for (const { order } of topology.subtopologies)
-          order.warnings.forEach((warning) => settings.warnUntilAccepted(warning))
       const offsets = await listGroupOffsets(cluster, settings.applicationId)
       const own = offsets.filter(({ topic }) => context.topics.sources.includes(topic))
       await checkGuarantee(context)

@@ -13,6 +13,7 @@ import {
   producerOptionsOf,
 } from '../../client/api.ts'
 import { nearestKey } from '../../common/properties/nearest-key.ts'
+import { StreamsError } from '../errors.ts'
 import { DEFAULT_MEMORY_BYTES } from '../state/memory.ts'
 import type { OnError } from '../tasks/bad-records.ts'
 import { tokenOf } from '../topology/lineage.ts'
@@ -131,6 +132,7 @@ export async function settingsOf(config: StreamsConfig, topology: Topology) {
   // A user with slow steps raises only session.timeout.ms.
   const stepMs = Math.min(consumer.sessionTimeoutMs!, MAX_STEP_MS)
   const cacheBytes = own.integer('statestore.cache.max.bytes') ?? own.integer('cache.max.bytes.buffering')
+  const accepted: readonly string[] = own.text('accept.warnings')?.match(/\w+/g) ?? []
   // Java's optimizations give the internal topics other names.
   own.choice('topology.optimization', ['none'])
   const settings = {
@@ -171,7 +173,8 @@ export async function settingsOf(config: StreamsConfig, topology: Topology) {
     },
     onError,
     warn,
-    warnUntilAccepted: warnerWithout(own.text('accept.warnings'), warn),
+    warnUntilAccepted: warnerWithout(accepted, warn),
+    refuseUntilAccepted: refuserWithout(accepted),
     onRestore:
       onRestore ??
       ((progress: RestoreProgress) => void (progress.elapsedMs >= 1000 && say(progressText(progress)))),
@@ -196,13 +199,21 @@ export async function settingsOf(config: StreamsConfig, topology: Topology) {
 }
 
 /** For warnings that would return at each start. `subject` identifies one whose text varies. */
-function warnerWithout(accepted: string | undefined, warn: (message: string) => void) {
-  const silent = new Set(accepted?.match(/\w+/g))
+function warnerWithout(accepted: readonly string[], warn: (message: string) => void) {
+  const silent = new Set(accepted)
   return (message: string, subject = message): void => {
     const token = tokenOf([subject])
     if (!silent.has(token))
       warn(`${message}\nIf all is well, add ${token} to accept.warnings to end this warning.`)
     silent.add(token)
+  }
+}
+
+function refuserWithout(accepted: readonly string[]): (message: string) => void {
+  return (message) => {
+    const token = tokenOf([message])
+    if (!accepted.includes(token))
+      throw new StreamsError(`${message}\nTo run it as it is, add ${token} to accept.warnings.`)
   }
 }
 

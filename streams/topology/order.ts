@@ -67,6 +67,8 @@ export interface Order {
   readonly clockTopics: readonly string[]
   /** Where the order cannot be kept. */
   readonly warnings: readonly string[]
+  /** Where a lack of order loses results, also without a replay. */
+  readonly refusals: readonly string[]
 }
 
 type Links = (node: GraphNode) => readonly GraphNode[]
@@ -154,6 +156,7 @@ export function ordersOf(groups: readonly (readonly GraphNode[])[], isFormer = f
       joinedStores: isFirst(node) && !feedClocks.has(node) && !loops.includes(node) ? joinedStores(node) : [],
       feeders: [...reached(feeding(node), parents)].flatMap(topicsOf),
     })
+    const unordered = unreliable.filter((node) => group.includes(node) && !isBehind(node, unreliable))
     return {
       nodes: new Map(group.map((node) => [node.plan.name, nodeOrder(node)])),
       sources: new Map(
@@ -164,13 +167,18 @@ export function ordersOf(groups: readonly (readonly GraphNode[])[], isFormer = f
       clockTopics: [...upstream(clocks)]
         .flatMap(topicsOf)
         .flatMap(({ name, isRepartition }) => (isRepartition ? [] : name)),
+      refusals: unordered
+        .filter(({ traits }) => isBehindForeignKey(traits.table))
+        .map(
+          ({ plan }) =>
+            `Step ${plan.name} joins a stream with the result of a join by foreign key, and cannot wait for that result. After a stop and in a replay, many records find no row or an outdated one. Join the stream with one table after the other instead: stream.join(first, …).selectKey(foreignKey).join(second, …).`,
+        ),
       warnings: [
-        ...unreliable
-          .filter((node) => group.includes(node) && !isBehind(node, unreliable))
-          .map(({ plan, traits }) =>
-            isBehindForeignKey(traits.table)
-              ? `Step ${plan.name} joins a stream with the result of a join by foreign key, and cannot wait for that result. After a stop and in a replay, many records find no row or an outdated one. Join the stream with one table after the other instead: stream.join(first, …).selectKey(foreignKey).join(second, …).`
-              : `Step ${plan.name} depends on the order of the updates of a join by foreign key, so a backlog or a replay may give other results. For a sum, call groupBy() on the joined table, without toStream(). For a window, join a stream with one table after the other.`,
+        ...unordered
+          .filter(({ traits }) => !isBehindForeignKey(traits.table))
+          .map(
+            ({ plan }) =>
+              `Step ${plan.name} depends on the order of the updates of a join by foreign key, so a backlog or a replay may give other results. For a sum, call groupBy() on the joined table, without toStream(). For a window, join a stream with one table after the other.`,
           ),
         ...loops
           .filter((node) => group.includes(node) && isOrdered(node))

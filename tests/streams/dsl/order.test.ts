@@ -44,7 +44,7 @@ test.each<[RegExp, (builder: StreamsBuilder) => unknown]>([
   expect(
     builder
       .build()
-      .subtopologies.flatMap(({ order }) => order.warnings)
+      .subtopologies.flatMap(({ order }) => [...order.refusals, ...order.warnings])
       .join(),
   ).toMatch(warning)
 })

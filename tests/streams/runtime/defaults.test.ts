@@ -218,6 +218,24 @@ test.each(['window', 'sliding', 'session'] as const)(
   },
 )
 
+test('a stream that joins the result of a join by foreign key is refused, until that is accepted', async () => {
+  const [input, customers, cities] = [
+    await scene.topic('in'),
+    await scene.topic('customers'),
+    await scene.topic('cities'),
+  ]
+  const topology = built((b) =>
+    b.stream(input).join(b.table(customers).join(b.table(cities), String, { by: String, store: 'located' })),
+  )
+  const failure = await scene.failureOf({}, topology)
+  expect(failure).toContain('joins a stream with the result of a join by foreign key')
+  const streams = await scene.start(
+    { 'accept.warnings': /add (\w+) to accept.warnings/.exec(failure)![1]! },
+    topology,
+  )
+  expect(streams.status().state).toBe('running')
+})
+
 test('a tombstone does not hold up a table whose times come from its values', async () => {
   const [rows, input, out] = [await scene.topic('rows'), await scene.topic('in'), await scene.topic('out')]
   await scene.write(rows, [

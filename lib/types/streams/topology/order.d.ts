@@ -63,6 +63,8 @@ export interface Order {
     readonly clockTopics: readonly string[];
     /** Where the order cannot be kept. */
     readonly warnings: readonly string[];
+    /** Where a lack of order loses results, also without a replay. */
+    readonly refusals: readonly string[];
 }
 type Links = (node: GraphNode) => readonly GraphNode[];
 /** Returns the order of each group of nodes. With `isFormer`, a step that prefers order gets it behind a loop too, as in release 0.4. */
