@@ -3373,11 +3373,12 @@ function answering(own, foreign) {
 function compareKeys(context, own, foreign, from, key) {
   if (from.sampleKey !== void 0 || key === null) return;
   from.sampleKey = key;
+  from.warn = (message, subject) => context.warn(message, subject);
   const [wanted, present] = [own, foreign].map(
     ({ sampleKey }) => typeof sampleKey === "string" && sampleKey.startsWith('{"') ? "JSON" : (typeof sampleKey).replace("bigint", "number")
   );
   if (wanted !== present && ![wanted, present].includes("undefined"))
-    context.warn(
+    own.warn(
       `looks for the foreign key ${shown(own.sampleKey)} in a table with keys such as ${shown(foreign.sampleKey)}. Keys of different types never match, so let the function by return the table's type. Read Debezium's events with captured().`,
       `${wanted} ${present}`
     );

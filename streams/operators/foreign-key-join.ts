@@ -38,6 +38,8 @@ interface Side {
   readonly values: Codec
   /** The first foreign key that this side has shown. */
   sampleKey?: unknown
+  /** Warns as the step that has seen that key. */
+  warn?: NodeContext['warn']
 }
 
 const PREFIX = 'KTABLE-FK-JOIN-SUBSCRIPTION'
@@ -231,13 +233,15 @@ function answering(own: Side, foreign: Side): Operator {
 function compareKeys(context: NodeContext, own: Side, foreign: Side, from: Side, key: unknown): void {
   if (from.sampleKey !== undefined || key === null) return
   from.sampleKey = key
+  from.warn = (message, subject) => context.warn(message, subject)
   const [wanted, present] = [own, foreign].map(({ sampleKey }) =>
     typeof sampleKey === 'string' && sampleKey.startsWith('{"')
       ? 'JSON'
       : (typeof sampleKey).replace('bigint', 'number'),
   )
+  // The warning's token depends on its step, so the step must not depend on which key comes last.
   if (wanted !== present && ![wanted, present].includes('undefined'))
-    context.warn(
+    own.warn!(
       `looks for the foreign key ${shown(own.sampleKey)} in a table with keys such as ${shown(foreign.sampleKey)}. Keys of different types never match, so let the function by return the table's type. Read Debezium's events with captured().`,
       `${wanted} ${present}`,
     )
