@@ -98,10 +98,13 @@ async function* snapshotAndChanges(
   if (!stored) watch.adoptPublished(look)
   if (!stored && settings[ON_DRIFT] === 'repair') await warnOfEarlierCapture(context, look, drift)
   const isResumed = stored && isInSnapshot(stored) && states.areKnown && !start.hasGap
+  // No change would follow the rows of an unpublished table.
+  const readsUnpublished =
+    settings[ON_DRIFT] === 'reread' ? watch.minds(look) : settings[ON_DRIFT] !== 'repair'
   if (start.snapshot && !isResumed)
     for (const listed of look.shapes.keys()) {
       const table = fullName(listed)
-      if (!listed.published && settings[ON_DRIFT] === 'repair') continue
+      if (!listed.published && !readsUnpublished) continue
       if (!start.hasGap && !isInSnapshots(settings, table)) continue
       if (start.hasGap || !states.get(table)) watch.adopt(listed, look)
       if (start.hasGap) drift.stale(table, 'may have had changes that the slot has lost', look.lsn)

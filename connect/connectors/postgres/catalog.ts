@@ -55,8 +55,6 @@ export interface Column {
   /** What keys have instead. */
   readonly inKey?: Pick<Column, 'default' | 'isRequired' | 'type'> | undefined
   readonly hiding?: Hiding
-  /** A rule has matched it while it was text. */
-  readonly wasText?: boolean
 }
 
 export interface Description extends TableName {

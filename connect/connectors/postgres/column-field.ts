@@ -88,22 +88,22 @@ function defaultOf({ default: sql }: Column, form: Form): Value | undefined {
   }
 }
 
-/** A migration has given a masked column a type that no mask can hide. Events then leave it out. */
-export function hasLostMask(
+/** A masked column has a type that no mask can hide. Events then leave it out. */
+export function escapesMask(
   { column, schema }: ColumnField,
   table: TableName,
   rules: readonly ColumnRule[],
   { flag }: Context,
 ): boolean {
-  if (!column.wasText || !rules[column.hiding!.rule]?.parameters['masked']) return false
-  const [path, isLost] = [`${fullName(table)}.${column.name}`, schema.type !== 'string']
+  if (!column.hiding || !rules[column.hiding.rule]?.parameters['masked']) return false
+  const [path, escapes] = [`${fullName(table)}.${column.name}`, schema.type !== 'string']
   flag(
     `mask of ${path}`,
-    isLost
-      ? `${path} is no longer text, so it cannot be masked, and events leave it out. Add it to column.exclude.list. To publish it, take it out of its column.mask key, and ask for a snapshot.`
+    escapes
+      ? `${path} is not text, so it cannot be masked, and events leave it out. Add it to column.exclude.list. To publish it, take it out of its column.mask key, and ask for a snapshot.`
       : undefined,
   )
-  return isLost
+  return escapes
 }
 
 /** Applies the keys that concern only values: masks, truncations and the names of types. */
@@ -118,9 +118,7 @@ export function withRules(
   const wanted = column.hiding ? rules[column.hiding.rule] : rules.find(({ columns }) => columns(path))
   const rule = schema.type === 'string' ? wanted : undefined
   if (wanted && !rule)
-    log.warn(
-      `${path} is not text, so it is not masked or truncated. To hide it, add it to column.exclude.list.`,
-    )
+    log.warn(`${path} is not text, so it is not truncated. To hide it, add it to column.exclude.list.`)
   const namesType =
     settings['column.propagate.source.type']?.(path) ||
     settings['datatype.propagate.source.type']?.(`${fullName(table)}.${column.type.name}`)

@@ -18,7 +18,6 @@ interface KnownColumn {
   readonly names: readonly (readonly [name: string, until: number | null])[]
   /** What the rules have matched, as schema.table.column. */
   readonly paths: readonly string[]
-  readonly wasText: boolean
   /** It has never been generated, or in a table with a column list. */
   readonly isAlwaysSent: boolean
 }
@@ -31,7 +30,6 @@ interface Found extends TableName {
     readonly number: number
     readonly name: string
     readonly isDropped: boolean
-    readonly isText: boolean
     readonly isAlwaysSent: boolean
   }[]
 }
@@ -42,10 +40,9 @@ const tablesSql = (condition: string): string => `
       SELECT s.nspname || '.' || r.relname FROM pg_class r JOIN pg_namespace s ON s.oid = r.relnamespace
       WHERE r.oid <> c.oid AND r.oid = ANY(ARRAY(SELECT id FROM parts UNION SELECT relid::oid FROM pg_partition_ancestors(c.oid))) ORDER BY r.oid) AS relatives,
     (SELECT coalesce(jsonb_agg(jsonb_build_object('number', attnum, 'name', attname, 'isDropped', attisdropped,
-        'isText', coalesce(typcategory IN ('S', 'E', 'I') OR typname IN ('json', 'jsonb', 'uuid', 'xml'), false),
         'isAlwaysSent', attgenerated = '' AND NOT EXISTS (SELECT FROM pg_publication_rel p
           WHERE prrelid = c.oid AND to_jsonb(p) ->> 'prattrs' IS NOT NULL)) ORDER BY attnum), '[]')
-      FROM pg_attribute LEFT JOIN pg_type t ON t.oid = atttypid WHERE attrelid = c.oid AND attnum > 0) AS columns
+      FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0) AS columns
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE ${condition}`
 /** An asynchronous commit is visible before it is flushed. */
 const WAL_INSERTED = `SELECT (CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END - '0/0')::float8 AS lsn`
@@ -122,7 +119,7 @@ export class HiddenColumns {
         isExcluded: paths.some((path) => this.#excluded?.(path)),
         rule: this.#masks.findIndex((matches) => paths.some(matches)),
       }
-      return { ...column, hiding, wasText: candidates[at]!.some(({ wasText }) => wasText) }
+      return { ...column, hiding }
     })
     return { ...table, columns }
   }
@@ -135,7 +132,7 @@ export class HiddenColumns {
       if (!this.#seen.has(table.oid) && known.size === 0) this.#checkInherited(table)
       this.#seen.add(table.oid)
       const relatives = [...table.relatives, ...(await this.#formerParents(table))]
-      const columns = table.columns.map(({ number, name, isDropped, isText, isAlwaysSent }): KnownColumn => {
+      const columns = table.columns.map(({ number, name, isDropped, isAlwaysSent }): KnownColumn => {
         const former = known.get(number)
         const names = new Map<string, number | null>(
           former?.names.map(([one, until]) => [one, until ?? lsn]) ?? [[name, lsn]],
@@ -150,7 +147,6 @@ export class HiddenColumns {
           number,
           names: [...names],
           paths: [...paths],
-          wasText: paths.size > 0 && (isText || (former?.wasText ?? false)),
           isAlwaysSent: isAlwaysSent && (former?.isAlwaysSent ?? true),
         }
       })

@@ -144,7 +144,7 @@ export class TableWatch {
   async start(look: Look): Promise<void> {
     const { settings, log } = this.#context
     if (look.shapes.size === 0) log.warn(NO_TABLE)
-    if (!this.#minds(look)) for (const text of this.#unpublished(look)) log.warn(text)
+    if (!this.minds(look)) for (const text of this.#unpublished(look)) log.warn(text)
     await this.#compare(look)
     this.#dueMs = performance.now() + settings['table.poll.interval.ms']
   }
@@ -214,7 +214,7 @@ export class TableWatch {
     const { settings } = this.#context
     const { all, shapes, publication } = this.#last
     const repairs = settings[ON_DRIFT] === 'repair'
-    const texts = this.#minds(this.#last) ? this.#unpublished(this.#last) : []
+    const texts = this.minds(this.#last) ? this.#unpublished(this.#last) : []
     if (repairs && publication.omits)
       texts.push(
         `The publication leaves out each ${publication.omits}. Run: ALTER PUBLICATION "${settings['publication.name']}" SET (publish = 'insert, update, delete, truncate')`,
@@ -257,8 +257,8 @@ export class TableWatch {
     return `${table} has the new column ${column}, and no event has it yet. Until the next change of a row, copies lack the column, and captured() reads it as undefined instead of null. If nothing uses it before then, no action is needed: ${this.#drift.confirmAdvice([table])}${fix}`
   }
 
-  /** Without a list of tables, people choose the tables with their publication. */
-  #minds({ publication }: Look): boolean {
+  /** Whether an unpublished table is a problem. Without a list of tables, people choose the tables with their publication. */
+  minds({ publication }: Look): boolean {
     const { settings } = this.#context
     const isChosen = settings['table.include.list'] !== undefined || isKeptUp(publication, settings)
     return settings[ON_DRIFT] === 'repair' || (settings[ON_DRIFT] !== 'ignore' && isChosen)

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 
 import type { Fields, Schema, Value } from '../../plugin/data.ts'
 import type { Column, Description } from './catalog.ts'
-import { type ColumnField, fieldOf, hasLostMask, withRules } from './column-field.ts'
+import { type ColumnField, fieldOf, escapesMask, withRules } from './column-field.ts'
 import { columnRulesOf } from './column-rules.ts'
 import { adjusted, fullName, sqlName, topicOf } from './names.ts'
 import type { Row } from './pgoutput.ts'
@@ -55,7 +55,7 @@ export class Table {
       .flatMap((name) => fields.filter(({ column }) => column.name === name))
       .map(({ at }) => fieldOf(ofKeys, at, true, context)!)
     this.#values = fields
-      .filter((field) => isInValue(field.column) && !hasLostMask(field, this, rules, context))
+      .filter((field) => isInValue(field.column) && !escapesMask(field, this, rules, context))
       .map((field) => withRules(field, this, rules, context))
     this.#required = [...fields, ...this.#keys].filter(({ column }) => column.isRequired)
 

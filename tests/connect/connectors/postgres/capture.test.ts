@@ -239,6 +239,7 @@ await describeWith(postgres, 'change capture', (programs) => {
       CREATE PUBLICATION ${name} FOR TABLE t (id) WHERE (id > 1)`)
     const key = 'snapshot.select.statement.overrides'
     const task = await start({
+      'table.include.list': 'public.[tu]',
       [key]: 'public.u',
       [`${key}.public.u`]: 'SELECT id FROM u WHERE id = 1;',
     }).streaming()
@@ -277,9 +278,11 @@ await describeWith(postgres, 'change capture', (programs) => {
     await expect(start().take(1)).rejects.toThrow(/public.t.n .*decimal.handling.mode=string/)
   })
 
-  test('a mask that cannot hide its column causes a warning', async () => {
-    const task = await start({ 'column.mask.with.3.chars': 'public.t.id' }).streaming()
-    expect(task.context.lines.join()).toContain('public.t.id is not text')
+  test('a mask that cannot hide its column leaves it out, with a warning', async () => {
+    await db.query('ALTER TABLE t ADD card bigint; INSERT INTO t VALUES (1, 4111)')
+    const task = await start({ 'column.mask.with.3.chars': 'public.t.card' }).streaming()
+    expect(task.events).toEqual(['r 1'])
+    expect(task.context.lines.join()).toContain('public.t.card is not text')
   })
 
   test('a heartbeat runs its query', async () => {
@@ -311,8 +314,6 @@ await describeWith(postgres, 'change capture', (programs) => {
     await fails(app, 'ALTER ROLE … REPLICATION')
     await db.query('ALTER ROLE app REPLICATION')
     await db.query(/Let a superuser run: (.*)/.exec(await start(app).streaming().then(String, String))![1]!)
-    await db.query('CREATE TABLE other (id int PRIMARY KEY)')
-    Object.assign(app, { 'snapshot.include.collection.list': 'public.t' })
     await fails(app, 'SELECT on the table')
     await db.query('GRANT SELECT ON t TO app; ALTER TABLE t ENABLE ROW LEVEL SECURITY')
     await fails(app, 'BYPASSRLS')

@@ -217,6 +217,13 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       expect([await task.take(1), await published()]).toEqual([['c 2,0'], names])
     })
 
+    test("a snapshot has no table that somebody else's publication leaves out", async () => {
+      await db.query(
+        `CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (2); CREATE PUBLICATION ${name} FOR TABLE t`,
+      )
+      expect((await start().streaming()).events).toEqual(['r 1,5'])
+    })
+
     test('two connectors share a publication, which loses only an uncaptured table without a key', async () => {
       await db.query('CREATE TABLE u (id int PRIMARY KEY)')
       await start({ 'table.include.list': 'public.u', 'slot.name': `${name}_u` }).streaming()
