@@ -601,6 +601,7 @@ var import_node_util3 = __toESM(require_node_util(), 1);
 // common/change-headers.ts
 init_node_20();
 var REPEATED = "__brokerkit.repeated";
+var SHARED_KEY = "__brokerkit.shared.key";
 var SUPERSEDED = "__brokerkit.superseded";
 
 // streams/change-events.ts
@@ -732,7 +733,7 @@ function fillPlaceholders(row, table = "SCHEMA.TABLE", former) {
     const value = former?.()?.[column] ?? UNAVAILABLE;
     if (isUnavailable(value))
       throw new Error(
-        `Column ${column} has ${UNAVAILABLE} instead of its value, and no table has stored an earlier value. Unless the connector has drift.handling.mode=repair, set that. Start once with onError: 'skip', which leaves out such updates. To get the current rows, call POST /connectors/NAME/snapshot?table=${table} on a Connect worker.`
+        `Column ${column} has ${UNAVAILABLE} instead of its value, and no table has stored an earlier value. If the connector has drift.handling.mode=warn or ignore, remove that key. Start once with onError: 'skip', which leaves out such updates. To get the current rows, call POST /connectors/NAME/snapshot?table=${table} on a Connect worker.`
       );
     row[column] = value;
   }
@@ -1030,7 +1031,7 @@ function columnTypeCheck(topic) {
           );
       }
     }
-    const isNew = `, which is undefined in earlier rows. If no function uses it, nothing is wrong. Otherwise let the functions take undefined for the value that those rows have in the database, as with == null or ??.${store ? ` Or call POST /connectors/NAME/snapshot?table=${table} on a Connect worker. That updates the stored rows, but a stream of this topic without a store then counts each row twice.` : ""}`;
+    const isNew = `, which is undefined in earlier rows. If no function uses it, nothing is wrong. Otherwise let the functions take undefined for the value that those rows have in the database, as with == null or ??.${store ? ` Or call POST /connectors/NAME/snapshot?table=${table} on a Connect worker. That updates the stored rows.` : ""}`;
     const rows = store && context.rows(store.name);
     let sampled = 0;
     for (const { value } of rows?.range("") ?? []) {
@@ -1089,10 +1090,14 @@ function fits(value, row, absent) {
 }
 function withoutRepeats(topics, keys) {
   const checks = topics.map(columnTypeCheck);
+  const id = hashOf(topics).slice(0, 5);
   const warned = /* @__PURE__ */ new Set();
   return (context) => {
     const ownChecks = checks.map((check) => check(context, void 0));
-    const wasReading = readingTimeOf(context, topics);
+    const withStore = context.mark(`keys:${id}`);
+    if (context.mark(`began:${id}`).value < 0) withStore.value = 1;
+    const hasAllKeys = !keys.isImplicit || withStore.value > 0;
+    const wasReading = readingTimeOf(context, id, topics.length);
     const firstLsns = topics.map((topic) => context.mark(`lsn:${hashOf([topic]).slice(0, 5)}`));
     function warn(message) {
       if (!warned.has(message)) context.warn(message);
@@ -1106,36 +1111,37 @@ function withoutRepeats(topics, keys) {
         );
       ownChecks[topics.indexOf(topic)](record);
       const [read2, isRepeat] = [snapshotRows.get(record.value), has(record, REPEATED)];
-      const isExact = keys !== void 0 && record.key !== null;
-      const isKnown = isExact ? noteKey(context, keys, record) : wasReading(read2?.writtenMs ?? 0) && isRepeat;
+      const hasKey = record.key !== null && !has(record, SHARED_KEY);
+      const isKnown = hasKey && noteKey(context, keys, record, read2?.lsn ? `${read2.lsn} ${runOf(record)}` : void 0);
+      const isExact = hasKey && hasAllKeys;
+      const wasRead = wasReading(read2?.writtenMs ?? 0) && isRepeat && !isExact;
       const firstLsn = firstLsns[topics.indexOf(topic)];
       if (firstLsn.value < 0) firstLsn.value = read2?.lsn ?? 0;
-      if (!read2 || !isKnown) context.forward(record);
-      if (isRepeat && isKnown)
+      if (read2 && (isKnown || wasRead)) return;
+      context.forward(record);
+      if (!isExact && read2 && (isRepeat || read2.isIncremental || read2.lsn !== firstLsn.value))
         warn(
-          `leaves out the rows of topic ${topic} that were read again after a migration, so that none counts twice. If you need their new values, read the topic with table().${isExact ? "" : " If the topic was compacted before the stream had read a row, that row is missing. To get it, use captured({ store }), and reset the application, which deletes its state."}`
-        );
-      else if (!isExact && read2 && (isRepeat || read2.isIncremental || read2.lsn !== firstLsn.value))
-        warn(
-          `passes on a snapshot of topic ${topic}, and cannot tell which rows it has had before. That does no harm to a copy, but a sum may count them twice. To get each row of a table with a key once, use captured({ store }), and reset the application, which deletes its state.`
+          `passes on a snapshot of topic ${topic}, and cannot tell which rows it has had before. That does no harm to a copy, but a sum may count them twice. To get each row once, ${hasKey ? "" : "key the topic by a primary key, and "}reset the application, which deletes its state.`
         );
     };
   };
 }
-function noteKey(context, store, { key, value, timestamp }) {
+function noteKey(context, store, { key, value, timestamp }, snapshot) {
   const [rows, packed] = [context.rows(store.name), store.keys.pack([context.place().topic, key])];
-  const isKnown = rows.get(packed) !== void 0;
-  if (isKnown === (value === null))
-    rows.put(packed, store.values.packNullable(isKnown ? null : true), timestamp);
-  return isKnown;
+  const origin = store.values.unpackNullable(rows.get(packed)?.value);
+  if (origin === null !== (value === null))
+    rows.put(packed, store.values.packNullable(value === null ? null : snapshot ?? true), timestamp);
+  return origin !== null && origin !== snapshot;
 }
-function readingTimeOf(context, topics) {
-  const id = hashOf(topics).slice(0, 5);
+function runOf({ headers }) {
+  return String(headers.find(({ key }) => key === "__debezium.context.runId")?.value ?? "").slice(0, 8);
+}
+function readingTimeOf(context, id, topics) {
   const [began, firsts] = [context.mark(`began:${id}`), context.mark(`firsts:${id}`)];
   if (began.value < 0) began.value = context.now("wall");
   return (timeMs) => {
     if (context.place().offset === 0) firsts.value = Math.max(0, firsts.value) + 1;
-    return began.value < timeMs || firsts.value >= topics.length;
+    return began.value < timeMs || firsts.value >= topics;
   };
 }
 
@@ -1955,7 +1961,9 @@ var Graph = class {
       copartitioned: joins.map(topicsOf2),
       order,
       formerOrder,
-      lineages: new Map(storesOf(nodes).map((store) => [store, lineageOf(store)]))
+      lineages: new Map(
+        storesOf(nodes).filter(({ isImplicit }) => !isImplicit).map((store) => [store, lineageOf(store)])
+      )
     };
   }
 };
@@ -2053,6 +2061,13 @@ function checkCount(count, what) {
 
 // streams/dsl/captured.ts
 var capturedRow = json({ largeNumbers: "bigint" });
+function keysLayout(topic, given) {
+  const name = given ?? `${topic}-captured-keys`;
+  return {
+    ...keyValueLayout({ name, isNamed: true, key: capturedKey, value: capturedRow }),
+    isImplicit: given === void 0
+  };
+}
 var eventSerdes = /* @__PURE__ */ new WeakMap();
 function isCaptured(value) {
   return eventsOf(value) !== void 0;
@@ -4132,7 +4147,7 @@ var StreamsBuilder = class {
       }
     });
     if (!events) return flow;
-    const keys = table || !settings.store ? [] : [keyValueLayout({ name: settings.store, isNamed: true, key: capturedKey, value: capturedRow })];
+    const keys = table ? [] : [keysLayout(topics[0], settings.store)];
     const operator = withAllColumns(newest, table ? passOn : withoutRepeats(topics, keys[0]), !table);
     const rows = {
       // The step takes no number, because the numbers of later steps are in the names of their topics.
@@ -5465,10 +5480,10 @@ function partitionCounts({ subtopologies }, applicationId, existing, resetAdvice
   const joins = merged(
     subtopologies.flatMap(({ copartitioned }) => copartitioned.map((topics) => topics.map(nameOf3)))
   );
-  const need = (topic, count, why) => {
+  const need = (topic, count, why, exit = "") => {
     if ((counts.get(topic) ?? count) !== count)
       throw new StreamsError(
-        `Topic ${topic} has ${counts.get(topic)} partitions, and needs ${count}, because ${why}. Keys would not find their state. To leave this state as it is and compute a new one, choose another application.id. ${resetAdvice}`
+        `Topic ${topic} has ${counts.get(topic)} partitions, and needs ${count}, because ${why}. Keys would not find their state. ${exit}To leave this state as it is and compute a new one, choose another application.id. ${resetAdvice}`
       );
     counts.set(topic, count);
   };
@@ -5496,7 +5511,9 @@ function partitionCounts({ subtopologies }, applicationId, existing, resetAdvice
       need(
         changelogName(applicationId, store),
         tasksOf(plan),
-        `the input of store ${store.name} (${inputs}) has that many now`
+        `the input of store ${store.name} (${inputs}) has that many now`,
+        store.isImplicit ? `To continue, although a later snapshot may then repeat rows: kafka-topics --bootstrap-server BROKER --alter --topic ${changelogName(applicationId, store)} --partitions ${tasksOf(plan)}
+` : ""
       );
     }
   return counts;
@@ -5723,15 +5740,16 @@ var Topics = class {
       this.#counts,
       this.resetAdvice
     );
-    const addsTopics = missing.length > 0 && this.#historyOf(offsets).length > 0;
+    const added = missing.filter((topic) => !this.changelogs.get(topic)?.isImplicit);
+    const addsTopics = added.length > 0 && this.#historyOf(offsets).length > 0;
     this.history.check(
       offsets.filter(({ topic }) => this.sources.includes(topic)),
       missing,
       this.resetAdvice,
-      addsTopics ? await this.#leftBehind(offsets, missing, formerChangelogs) : void 0
+      addsTopics ? await this.#leftBehind(offsets, added, formerChangelogs) : void 0
     );
     if (addsTopics)
-      for (const { name } of missing.flatMap((topic) => this.changelogs.get(topic) ?? []))
+      for (const { name } of added.flatMap((topic) => this.changelogs.get(topic) ?? []))
         this.#settings.warn(
           `Store ${name} is new and starts empty. It gets only the records that the application has not read yet.`
         );
@@ -6273,7 +6291,7 @@ function assignorOf(topology, settings, presence, onOutcome) {
     id: plan.id,
     topics: sourcesOf(plan).map((topic) => topicName(settings.applicationId, topic)).sort(),
     stores: [
-      ...plan.stores.map(({ name, shape }) => `${name} (${shape})`),
+      ...plan.stores.filter(({ isImplicit }) => !isImplicit).map(({ name, shape }) => `${name} (${shape})`),
       // A process without watermarks would repeat records that are done, and would hold back the others.
       ...settings.maxIdleMs !== -1 && [...plan.order.sources.values()].some(({ feeders }) => feeders.length > 0) ? [WAITING] : []
     ].sort()

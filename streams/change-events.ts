@@ -123,7 +123,7 @@ export function fillPlaceholders(
     const value = former?.()?.[column] ?? UNAVAILABLE
     if (isUnavailable(value))
       throw new Error(
-        `Column ${column} has ${UNAVAILABLE} instead of its value, and no table has stored an earlier value. Unless the connector has drift.handling.mode=repair, set that. Start once with onError: 'skip', which leaves out such updates. To get the current rows, call POST /connectors/NAME/snapshot?table=${table} on a Connect worker.`,
+        `Column ${column} has ${UNAVAILABLE} instead of its value, and no table has stored an earlier value. If the connector has drift.handling.mode=warn or ignore, remove that key. Start once with onError: 'skip', which leaves out such updates. To get the current rows, call POST /connectors/NAME/snapshot?table=${table} on a Connect worker.`,
       )
     row[column] = value
   }

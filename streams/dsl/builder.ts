@@ -5,11 +5,10 @@ import { type Flow, passOn, read, repartition, type Settings, step, withTraits }
 import { type Table, tableOf } from '../operators/tables.ts'
 import { synchronous } from '../operators/user-functions.ts'
 import { around, capturedKey, type Serde } from '../serdes.ts'
-import { keyValueLayout } from '../stores/layouts.ts'
 import { checkTime } from '../stores/typed-stores.ts'
 import { checkName, Graph } from '../topology/graph.ts'
 import { rowsTopicOf, type StreamRecord, type Topology } from '../topology/plan.ts'
-import { capturedRow, eventsOf, isCaptured } from './captured.ts'
+import { capturedRow, eventsOf, isCaptured, keysLayout } from './captured.ts'
 import { type Named, SERDES, settingsOf } from './options.ts'
 import { KStream, makeStream } from './stream.ts'
 import { GlobalKTable, KTable } from './table.ts'
@@ -111,11 +110,8 @@ export class StreamsBuilder {
       }),
     })
     if (!events) return flow
-    const keys =
-      table || !settings.store
-        ? []
-        : [keyValueLayout({ name: settings.store, isNamed: true, key: capturedKey, value: capturedRow })]
-    const operator = withAllColumns(newest, table ? passOn : withoutRepeats(topics, keys[0]), !table)
+    const keys = table ? [] : [keysLayout(topics[0]!, settings.store)]
+    const operator = withAllColumns(newest, table ? passOn : withoutRepeats(topics, keys[0]!), !table)
     // The converter's bytes have chosen the partitions. They include the key's schema, so no other step could find a key there.
     const rows = {
       // The step takes no number, because the numbers of later steps are in the names of their topics.

@@ -1,11 +1,12 @@
 /** The options that read a topic of change events as its database table. */
 import { absentValuesOf, type Fields, fillPlaceholders, keyDecoder, rowDecoder } from '../change-events.ts'
-import { json, type Serde } from '../serdes.ts'
+import { capturedKey, json, type Serde } from '../serdes.ts'
+import { keyValueLayout, type Layout } from '../stores/layouts.ts'
 import type { StreamRecord } from '../topology/plan.ts'
 import { type Named, SERDES, settingsOf } from './options.ts'
 
 export interface CapturedOptions<K, V> extends Named {
-  /** The name of the store, for queries. A stream keeps the keys of its rows there, so that no snapshot repeats a row. */
+  /** The name of the store, for queries. A stream keeps the keys of its rows there. Its default is TOPIC-captured-keys. */
   readonly store?: string
   /** Reads the converter's keys, such as `avro(registry)`. Default: JsonConverter's. */
   readonly key?: Serde<unknown>
@@ -19,6 +20,15 @@ export interface CapturedOptions<K, V> extends Named {
 
 /** The form of captured rows in stores, internal topics and outputs. */
 export const capturedRow = json({ largeNumbers: 'bigint' })
+
+/** The store in which a stream keeps the keys that it has had. */
+export function keysLayout(topic: string, given: string | undefined): Layout {
+  const name = given ?? `${topic}-captured-keys`
+  return {
+    ...keyValueLayout({ name, isNamed: true, key: capturedKey, value: capturedRow }),
+    isImplicit: given === undefined,
+  }
+}
 
 interface Events {
   /** It leaves placeholders to the next steps. */

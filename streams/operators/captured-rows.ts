@@ -1,7 +1,7 @@
 /** The first step behind a captured topic. It keeps a migration from changing results. */
 import { isDeepStrictEqual } from 'node:util'
 
-import { REPEATED, SUPERSEDED } from '../../common/change-headers.ts'
+import { REPEATED, SHARED_KEY, SUPERSEDED } from '../../common/change-headers.ts'
 import { type Fields, snapshotRows } from '../change-events.ts'
 import type { Place } from '../errors.ts'
 import { shown } from '../serdes.ts'
@@ -54,12 +54,17 @@ function fits(value: unknown, row: Fields, absent: Fields): boolean {
 }
 
 /** Leaves out the rows of a snapshot that the stream has had. Compaction may have left only the repeat, which must then pass. */
-export function withoutRepeats(topics: readonly string[], keys: Layout | undefined): Operator {
+export function withoutRepeats(topics: readonly string[], keys: Layout): Operator {
   const checks = topics.map(columnTypeCheck)
+  const id = hashOf(topics).slice(0, 5)
   const warned = new Set<string>()
   return (context) => {
     const ownChecks = checks.map((check) => check(context, undefined))
-    const wasReading = readingTimeOf(context, topics)
+    // Offsets from 0.6 or earlier are older than an implicit store, which then lacks the earlier keys.
+    const withStore = context.mark(`keys:${id}`)
+    if (context.mark(`began:${id}`).value < 0) withStore.value = 1
+    const hasAllKeys = !keys.isImplicit || withStore.value > 0
+    const wasReading = readingTimeOf(context, id, topics.length)
     /** All rows of one snapshot have the same place in the WAL. These are the places of each topic's first record, or 0 for a change. */
     const firstLsns = topics.map((topic) => context.mark(`lsn:${hashOf([topic]).slice(0, 5)}`))
     function warn(message: string): void {
@@ -74,39 +79,51 @@ export function withoutRepeats(topics: readonly string[], keys: Layout | undefin
         )
       ownChecks[topics.indexOf(topic)]!(record)
       const [read, isRepeat] = [snapshotRows.get(record.value as Fields), has(record, REPEATED)]
-      const isExact = keys !== undefined && record.key !== null
-      const isKnown = isExact ? noteKey(context, keys, record) : wasReading(read?.writtenMs ?? 0) && isRepeat
+      const hasKey = record.key !== null && !has(record, SHARED_KEY)
+      const isKnown =
+        hasKey && noteKey(context, keys, record, read?.lsn ? `${read.lsn} ${runOf(record)}` : undefined)
+      const isExact = hasKey && hasAllKeys
+      const wasRead = wasReading(read?.writtenMs ?? 0) && isRepeat && !isExact
       const firstLsn = firstLsns[topics.indexOf(topic)]!
       if (firstLsn.value < 0) firstLsn.value = read?.lsn ?? 0
-      if (!read || !isKnown) context.forward(record)
-      if (isRepeat && isKnown)
+      if (read && (isKnown || wasRead)) return
+      context.forward(record)
+      if (!isExact && read && (isRepeat || read.isIncremental || read.lsn !== firstLsn.value))
         warn(
-          `leaves out the rows of topic ${topic} that were read again after a migration, so that none counts twice. If you need their new values, read the topic with table().${isExact ? '' : ' If the topic was compacted before the stream had read a row, that row is missing. To get it, use captured({ store }), and reset the application, which deletes its state.'}`,
-        )
-      else if (!isExact && read && (isRepeat || read.isIncremental || read.lsn !== firstLsn.value))
-        warn(
-          `passes on a snapshot of topic ${topic}, and cannot tell which rows it has had before. That does no harm to a copy, but a sum may count them twice. To get each row of a table with a key once, use captured({ store }), and reset the application, which deletes its state.`,
+          `passes on a snapshot of topic ${topic}, and cannot tell which rows it has had before. That does no harm to a copy, but a sum may count them twice. To get each row once, ${hasKey ? '' : 'key the topic by a primary key, and '}reset the application, which deletes its state.`,
         )
     }
   }
 }
 
-/** Returns whether the store had the key. */
-function noteKey(context: NodeContext, store: Layout, { key, value, timestamp }: StreamRecord): boolean {
+/**
+ * Returns whether the stream has had the key, apart from this snapshot. No snapshot repeats a row, so a key that comes twice in one is
+ * shared by two rows, or is read again after a failure or a rewind.
+ */
+function noteKey(
+  context: NodeContext,
+  store: Layout,
+  { key, value, timestamp }: StreamRecord,
+  snapshot: string | undefined,
+): boolean {
   const [rows, packed] = [context.rows(store.name), store.keys.pack([context.place()!.topic, key])]
-  const isKnown = rows.get(packed) !== undefined
-  if (isKnown === (value === null))
-    rows.put(packed, store.values.packNullable(isKnown ? null : true), timestamp)
-  return isKnown
+  const origin = store.values.unpackNullable(rows.get(packed)?.value)
+  if ((origin === null) !== (value === null))
+    rows.put(packed, store.values.packNullable(value === null ? null : (snapshot ?? true)), timestamp)
+  return origin !== null && origin !== snapshot
+}
+
+/** Two snapshots of a quiet database have the same place in the WAL, but not the same run of the connector's task. */
+function runOf({ headers }: StreamRecord): string {
+  return String(headers.find(({ key }) => key === '__debezium.context.runId')?.value ?? '').slice(0, 8)
 }
 
 /** Call the result for each record. It says whether the stream began before that time, or before compaction took any first record. */
-function readingTimeOf(context: NodeContext, topics: readonly string[]): (timeMs: number) => boolean {
-  const id = hashOf(topics).slice(0, 5)
+function readingTimeOf(context: NodeContext, id: string, topics: number): (timeMs: number) => boolean {
   const [began, firsts] = [context.mark(`began:${id}`), context.mark(`firsts:${id}`)]
   if (began.value < 0) began.value = context.now('wall')
   return (timeMs) => {
     if (context.place()!.offset === 0) firsts.value = Math.max(0, firsts.value) + 1
-    return began.value < timeMs || firsts.value >= topics.length
+    return began.value < timeMs || firsts.value >= topics
   }
 }

@@ -33,7 +33,7 @@ export function columnTypeCheck(topic: string): RowCheck {
           )
       }
     }
-    const isNew = `, which is undefined in earlier rows. If no function uses it, nothing is wrong. Otherwise let the functions take undefined for the value that those rows have in the database, as with == null or ??.${store ? ` Or call POST /connectors/NAME/snapshot?table=${table} on a Connect worker. That updates the stored rows, but a stream of this topic without a store then counts each row twice.` : ''}`
+    const isNew = `, which is undefined in earlier rows. If no function uses it, nothing is wrong. Otherwise let the functions take undefined for the value that those rows have in the database, as with == null or ??.${store ? ` Or call POST /connectors/NAME/snapshot?table=${table} on a Connect worker. That updates the stored rows.` : ''}`
     const rows = store && context.rows(store.name)
     let sampled = 0
     for (const { value } of rows?.range('') ?? []) {

@@ -44,7 +44,7 @@ export function assignorOf(
       .map((topic) => topicName(settings.applicationId, topic))
       .sort(),
     stores: [
-      ...plan.stores.map(({ name, shape }) => `${name} (${shape})`),
+      ...plan.stores.filter(({ isImplicit }) => !isImplicit).map(({ name, shape }) => `${name} (${shape})`),
       // A process without watermarks would repeat records that are done, and would hold back the others.
       ...(settings.maxIdleMs !== -1 &&
       [...plan.order.sources.values()].some(({ feeders }) => feeders.length > 0)

@@ -28,10 +28,10 @@ export function partitionCounts(
   const joins = merged(
     subtopologies.flatMap(({ copartitioned }) => copartitioned.map((topics) => topics.map(nameOf))),
   )
-  const need = (topic: string, count: number, why: string): void => {
+  const need = (topic: string, count: number, why: string, exit = ''): void => {
     if ((counts.get(topic) ?? count) !== count)
       throw new StreamsError(
-        `Topic ${topic} has ${counts.get(topic)} partitions, and needs ${count}, because ${why}. Keys would not find their state. To leave this state as it is and compute a new one, choose another application.id. ${resetAdvice}`,
+        `Topic ${topic} has ${counts.get(topic)} partitions, and needs ${count}, because ${why}. Keys would not find their state. ${exit}To leave this state as it is and compute a new one, choose another application.id. ${resetAdvice}`,
       )
     counts.set(topic, count)
   }
@@ -62,6 +62,9 @@ export function partitionCounts(
         changelogName(applicationId, store),
         tasksOf(plan),
         `the input of store ${store.name} (${inputs}) has that many now`,
+        store.isImplicit
+          ? `To continue, although a later snapshot may then repeat rows: kafka-topics --bootstrap-server BROKER --alter --topic ${changelogName(applicationId, store)} --partitions ${tasksOf(plan)}\n`
+          : '',
       )
     }
   return counts

@@ -146,15 +146,16 @@ export class Topics {
       this.#counts,
       this.resetAdvice,
     )
-    const addsTopics = missing.length > 0 && this.#historyOf(offsets).length > 0
+    const added = missing.filter((topic) => !this.changelogs.get(topic)?.isImplicit)
+    const addsTopics = added.length > 0 && this.#historyOf(offsets).length > 0
     this.history.check(
       offsets.filter(({ topic }) => this.sources.includes(topic)),
       missing,
       this.resetAdvice,
-      addsTopics ? await this.#leftBehind(offsets, missing, formerChangelogs) : undefined,
+      addsTopics ? await this.#leftBehind(offsets, added, formerChangelogs) : undefined,
     )
     if (addsTopics)
-      for (const { name } of missing.flatMap((topic) => this.changelogs.get(topic) ?? []))
+      for (const { name } of added.flatMap((topic) => this.changelogs.get(topic) ?? []))
         this.#settings.warn(
           `Store ${name} is new and starts empty. It gets only the records that the application has not read yet.`,
         )

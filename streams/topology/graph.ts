@@ -164,7 +164,11 @@ export class Graph {
       copartitioned: joins.map(topicsOf),
       order,
       formerOrder,
-      lineages: new Map(storesOf(nodes).map((store) => [store, lineageOf(store)])),
+      lineages: new Map(
+        storesOf(nodes)
+          .filter(({ isImplicit }) => !isImplicit)
+          .map((store) => [store, lineageOf(store)]),
+      ),
     }
   }
 }

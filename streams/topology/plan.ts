@@ -221,6 +221,8 @@ export interface StorePlan {
   readonly name: string
   /** False if the name has a number that changes with the topology. */
   readonly isNamed: boolean
+  /** The user has not asked for it, and it only keeps records from passing twice. So it may start empty, and is no change of the topology. */
+  readonly isImplicit?: boolean | undefined
   /** Such as "windows of 300000 ms". Stored rows of another shape mean that the topology has changed. */
   readonly shape: string
   /** Names the serdes of keys and values, as far as they are ours. */

@@ -378,6 +378,7 @@ describe('a stream of rows that a migration reads again', () => {
   test.each([
     [0, {}, [1, 2]],
     [2, {}, [1, 2]],
+    [1, {}, [2, 1]],
     [1, { store: 'keys' }, [2, 1]],
   ])('has each row once if the first %d records are gone, with %j', async (gone, options, ids) => {
     const topic = await scene.topic('in', 1, WHOLE)
@@ -389,11 +390,15 @@ describe('a stream of rows that a migration reads again', () => {
     expect(await upTo(4)).toEqual([...ids, 3, 4])
   })
 
-  test('warns if it cannot tell, and loses no row', async () => {
-    const topic = await scene.topic('in', 1, WHOLE)
-    await scene.write(topic, [read(1, false), read(2, false), read(1), read(2)])
+  test('warns if it cannot tell without keys, and loses no row', async () => {
+    const topic = await scene.topic('in', 1, { 'retention.ms': '-1' })
+    const records = [read(1, false), read(2, false), read(1), read(2)]
+    await scene.write(
+      topic,
+      records.map((record) => ({ ...record, key: null })),
+    )
     await cut(topic, 1)
-    expect(await (await follow(topic))(3)).toEqual([2, 1, 2, 3])
+    expect(await (await follow(topic))(3)).toEqual([null, null, null, 3])
     expect(scene.warnings).toEqual([expect.stringContaining('may count them twice')])
   })
 
@@ -401,33 +406,48 @@ describe('a stream of rows that a migration reads again', () => {
     ids.map((id) => read(id, false, { snapshot: 'true', lsn }))
 
   test.each([
-    ['a snapshot without a key for its chunks', () => ofSnapshot(9, 1, 2), 0, 5],
-    ['a requested snapshot or a new partition', () => [read(1, false), read(2, false)], 0, 5],
-    ['a replay after compaction', () => [read(1), read(2)], 1, 4],
-  ])('warns of %s, and counts each row once by its advice', async (_, again, gone, wrong) => {
+    ['a snapshot without a key for its chunks', () => ofSnapshot(9, 1, 2), 0],
+    ['a requested snapshot or a new partition', () => [read(1, false), read(2, false)], 0],
+    ['a replay after compaction', () => [read(1), read(2)], 1],
+  ])('counts each row once after %s', async (_, again, gone) => {
     const topic = await scene.topic('in', 1, WHOLE)
-    async function count(options: object, wanted: number): Promise<string[]> {
-      const streams = await scene.start(
-        {},
-        built((b) =>
-          b
-            .stream(topic, captured(options))
-            .groupBy(() => 'all', { name: 'all' })
-            .count('counts'),
-        ),
+    async function count(last: number): Promise<unknown> {
+      const topology = built((b) =>
+        b
+          .stream(topic, captured())
+          .groupBy((_, id) => String(id), { name: 'ids' })
+          .count('counts'),
       )
-      await waitUntil(() => streams.store('counts').get('all') === wanted, `the count is ${wanted}`)
+      const streams = await scene.start({}, topology)
+      const counts = streams.store<string, number>('counts')
+      await waitUntil(() => counts.get(`${last}`) !== undefined, `row ${last} is counted`)
+      const values = Array.from(counts.all(), ({ value }) => value)
       await streams.close()
-      return scene.warnings.splice(0)
+      return values
     }
     await scene.write(topic, ofSnapshot(5, 1, 2))
-    if (gone === 0) expect(await count({}, 2)).toEqual([])
+    if (gone === 0) expect(await count(2)).toEqual([1, 1])
     await scene.write(topic, again())
     await insert(topic, 3)
     await cut(topic, gone)
-    expect(await count({}, wrong)).toEqual([expect.stringMatching(/captured\({ store }\), and reset/)])
-    expect((await runOurs(resetOf(topic))).code).toBe(0)
-    expect((await count({ store: 'keys' }, 3)).join()).not.toContain('cannot tell')
+    expect([await count(3), scene.warnings]).toEqual([[1, 1, 1], []])
+  })
+
+  test('has the new rows of a snapshot, and those that share a key', async () => {
+    const topic = await scene.topic('in', 1, WHOLE)
+    const shared = { ...read(1, false), headers: { '__brokerkit.shared.key': 'true' } }
+    await scene.write(topic, [...ofSnapshot(5, 1, 1, 2), change(2, null), ...ofSnapshot(9, 1, 2, 3), shared])
+    expect(await (await follow(topic))(4)).toEqual([1, 1, 2, 2, 2, 3, 1, 4])
+  })
+
+  test('continues by its advice after the topic has gained partitions', async () => {
+    const topic = await scene.topic('in', 1, WHOLE)
+    const topology = built((b) => b.stream(topic, captured()).peek(() => {}))
+    await (await scene.start({}, topology)).close()
+    await createPartitions(scene.cluster, [{ name: topic, count: 2 }])
+    const [command] = /kafka-topics .*/.exec(await scene.failureOf({}, topology))!
+    expect((await runOurs(command.replace('BROKER', scene.cluster.settings.bootstrap[0]!))).code).toBe(0)
+    expect(await (await follow(topic))(1)).toEqual([1])
   })
 })
 

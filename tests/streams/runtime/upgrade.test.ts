@@ -136,3 +136,24 @@ test('the last release runs a confirmed table without a warning', async () => {
   await deploy('last', copy)
   expect(scene.warnings).toEqual([])
 })
+
+test('a captured stream rolls from the last release and back, and leaves out the repeats of its earlier rows', async () => {
+  const ids: unknown[] = []
+  const steps: Steps = (builder, { captured }) =>
+    builder.stream(orders, captured({ schemaless: true })).peek((_, id) => void ids.push(id))
+  const event = (op: string, id: number) => ({
+    partition: 0,
+    key: `{"id":${id}}`,
+    value: JSON.stringify({ op, after: {}, ts_ms: Date.now() }),
+    headers: op === 'r' ? { '__brokerkit.repeated': 'true' } : {},
+  })
+  let running = await start('last', steps)
+  for (const [id, version] of ['present', 'last', 'present', 'present'].entries()) {
+    await scene.write(orders, [...numbers(id).map((old) => event('r', old)), event('c', id)])
+    await waitUntil(() => ids.includes(id), 'the new row has passed')
+    const next = await start(version, steps)
+    await running.close()
+    running = next
+  }
+  expect(ids).toEqual([0, 1, 2, 3])
+}, 120_000)

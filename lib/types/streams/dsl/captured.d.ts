@@ -1,10 +1,11 @@
 /** The options that read a topic of change events as its database table. */
 import { type Fields } from '../change-events.js';
 import { type Serde } from '../serdes.js';
+import { type Layout } from '../stores/layouts.js';
 import type { StreamRecord } from '../topology/plan.js';
 import { type Named } from './options.js';
 export interface CapturedOptions<K, V> extends Named {
-    /** The name of the store, for queries. A stream keeps the keys of its rows there, so that no snapshot repeats a row. */
+    /** The name of the store, for queries. A stream keeps the keys of its rows there. Its default is TOPIC-captured-keys. */
     readonly store?: string;
     /** Reads the converter's keys, such as `avro(registry)`. Default: JsonConverter's. */
     readonly key?: Serde<unknown>;
@@ -17,6 +18,8 @@ export interface CapturedOptions<K, V> extends Named {
 }
 /** The form of captured rows in stores, internal topics and outputs. */
 export declare const capturedRow: Serde<unknown>;
+/** The store in which a stream keeps the keys that it has had. */
+export declare function keysLayout(topic: string, given: string | undefined): Layout;
 interface Events {
     /** It leaves placeholders to the next steps. */
     readonly value: Serde<unknown>;
