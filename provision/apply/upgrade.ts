@@ -18,6 +18,7 @@ import type { ClusterLook, PlannedChange } from './look.ts'
 import { propertiesByRelease } from '../steps/named-release.ts'
 import { isInterruption } from '../operator/outcome.ts'
 import { refreshCompanions } from './companions.ts'
+import { awaitConnectors, runningConnectors } from './connectors-run.ts'
 import { BROKER_UNIT, CONFIG_FILES } from '../commands/host-layout.ts'
 import { settingsWithoutTrust, type HostsOptions } from './planned-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -62,10 +63,13 @@ export function upgradeHosts(
       run.applies(below('broker', 'quorum', 'listeners', 'oauth', 'proxy', 'security'))
       // An edit cannot be applied to old nodes first, so it comes with the stop.
       const edits = look.changes.some(isSetting) && !look.stopsAll ? await editsOf(nodes, target) : []
+      const connectors = await runningConnectors(nodes)
       const upgraded = await upgradeTo(hosts, look, roll, { file: settingsOf(target), edits })
       const ofCompanions = await refreshCompanions(nodes, target, roll, { installs: true })
       if (look.stopsAll) await returnLeaderships(hosts, roll)
-      return { ...notes, ...upgraded, changes: [...upgraded.changes, ...ofCompanions] }
+      const changes = [...upgraded.changes, ...ofCompanions]
+      if (changes.length > 0) await awaitConnectors(nodes, connectors, roll)
+      return { ...notes, ...upgraded, changes }
     }),
   )
 }

@@ -19,7 +19,8 @@ export const upgrade = verb<AcceptUnavailable & Undo & { readonly preview?: true
   summary: 'install the release of this checkout, node by node',
   description:
     'Installs the release of this checkout on the hosts, one node at a time, controller last. Changes nothing else. ' +
-    'If a node fails, the upgrade stops there and the other nodes keep serving.\n\n' +
+    'If a node fails, the upgrade stops there and the other nodes keep serving. ' +
+    'It also fails if a connector that ran before does not run afterwards.\n\n' +
     'It first shows both versions, and the upgrade notes of the changelog between them. ' +
     'If cluster.yaml has the key release, that key gets the new release. ' +
     `From a version before ${RELEASE_BEFORE.version}, all brokers stop for the upgrade, which needs --accept-unavailable.`,

@@ -1,4 +1,6 @@
 /** A source keeps writing while its cluster changes. The tests build on each other, in this order. */
+import { writeFileSync } from 'node:fs'
+
 import { destroyHosts } from '../../provision/apply/destroy-hosts.ts'
 import {
   COUNTER,
@@ -16,6 +18,18 @@ import { hostsWithEtcd, useHosts } from '../support/use-hosts.ts'
 import { waitUntil } from '../support/wait-until.ts'
 
 const DONE = { exitCode: 0 }
+const BROKEN = '/var/lib/brokerkit-connect/broken'
+/** Once that file exists, a task goes on running, but no new task starts. */
+const FRAGILE = `import { existsSync } from 'node:fs'
+import { defineSink } from 'brokerkit/connect'
+
+export default defineSink({
+  open() {
+    if (existsSync('${BROKEN}')) throw new Error('It cannot start.')
+    return { async write() {} }
+  },
+})
+`
 const newPath = tempFolder()
 
 await describeWith(hostsWithEtcd, 'the workers of three hosts', (needed) => {
@@ -68,6 +82,23 @@ await describeWith(hostsWithEtcd, 'the workers of three hosts', (needed) => {
       (await trial.commandLine('logs', '--unit', 'connect', '--since', '1h', '--no-follow')).stdout,
     ).toMatch(/node 2 connect +info /)
     expect(await trial.onHost(1, 'stat -c "%U %a" /home/kafka/kafka/connect.log')).toBe('root 600')
+  })
+
+  test('upgrade fails with the error of a connector that no longer runs', async () => {
+    const { trial } = used
+    const plugins = pluginFolder(newPath('plugins'))
+    writeFileSync(`${plugins}/fragile.ts`, FRAGILE)
+    const fragile = { 'connector.class': 'fragile', topics: 'counts' }
+    trial.keys = { ...trial.keys, connect: { plugins }, connectors: { counter: COUNTER, fragile } }
+    await applyAll(trial)
+    await waitForConnector(trial, 'fragile', 'RUNNING')
+    await driftOnceItWrites()
+    await Promise.all([1, 2, 3].map((id) => trial.onHost(id, `touch ${BROKEN}`)))
+    await trial.changeCheckout()
+    await expect(runVerb(trial, 'upgrade')).rejects.toThrow(/do not run now:[^]*fragile: It cannot start/)
+    trial.keys = { ...trial.keys, connectors: { counter: COUNTER } }
+    await applyAll(trial)
+    expect(await driftOnceItWrites()).toEqual([])
   })
 
   test('secure gives the workers a login, and does not count them as plain clients', async () => {

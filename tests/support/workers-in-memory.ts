@@ -1,4 +1,5 @@
 /** The workers of machines in memory. They keep connectors and run none. tests/hosts/connectors.test.ts has real ones. */
+import type { ReportedState } from '../../diagnosis/connect-problems.ts'
 import { wantedWorkers } from '../../provision/steps/companions/wanted-workers.ts'
 import { parseClusterFile } from '../../provision/cluster-file/cluster-file.ts'
 import { ASK_WORKER } from '../../provision/cluster/worker-calls.ts'
@@ -16,17 +17,24 @@ export async function workersWith(keys: object): Promise<WantedWorkers | null> {
   return wantedWorkers({ clusterFile, inventory: consolesWith() }, true)
 }
 
-/** Returns the keys of each connector. The workers refuse the name `refused`. */
-export function serveWorkers(trial: ProvisioningTrial): Map<string, object> {
+/** Returns the keys of each connector. The workers refuse the name `refused`. `taskOf` tells the state of a connector's task. */
+export function serveWorkers(
+  trial: ProvisioningTrial,
+  taskOf?: (name: string) => ReportedState,
+): Map<string, object> {
   const connectors = new Map<string, object>()
   const answer = ({ method, path, body }: WorkerCall): WorkerAnswer => {
     const name = path.split('/')[2]!
     if (name === 'refused') return { status: 400, body: { message: 'invalid' } }
     if (method === 'PUT') connectors.set(name, body!)
     if (method === 'DELETE') connectors.delete(name)
+    const statusOf = (one: string): object | undefined =>
+      taskOf && { connector: { state: 'RUNNING' }, tasks: [{ id: 0, ...taskOf(one) }] }
     return {
       status: 200,
-      body: Object.fromEntries([...connectors].map(([one, config]) => [one, { info: { config } }])),
+      body: Object.fromEntries(
+        [...connectors].map(([one, config]) => [one, { info: { config }, status: statusOf(one) }]),
+      ),
     }
   }
   for (const machine of trial.machines) {

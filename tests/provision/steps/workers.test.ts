@@ -2,6 +2,7 @@
 import { jest } from '@jest/globals'
 
 import { refreshCompanions, type Refresh } from '../../../provision/apply/companions.ts'
+import { awaitConnectors, runningConnectors } from '../../../provision/apply/connectors-run.ts'
 import { differencesOf } from '../../../provision/apply/look.ts'
 import { wantedSecurity } from '../../../provision/apply/wanted-security.ts'
 import { CONNECT_FILES, CONNECT_PLUGINS, CONNECT_UNIT } from '../../../provision/commands/host-layout.ts'
@@ -153,4 +154,40 @@ test('a service that restarts in turns keeps running on the other nodes if it fa
     .apply({ security, workers: await workersWith({ connect: { memoryMiB: 300 } }) })
     .finally(() => inTurns.restore())
   expect([running(), digestOn3()]).toEqual([2, before])
+})
+
+describe('the check after an upgrade', () => {
+  const FAILED = { state: 'FAILED', trace: 'The certificate is not trusted.\n  at a frame' }
+
+  /** `failsAt` gets the seconds since the upgrade. The connector `broken` has never run. */
+  async function check(failsAt: (seconds: number) => boolean): Promise<void> {
+    const options = trial.options()
+    const startMs = options.clock.monotonicMs()
+    let isUpgraded = false
+    serveWorkers(trial, (name) =>
+      name === 'broken' || (isUpgraded && failsAt((options.clock.monotonicMs() - startMs) / 1000))
+        ? FAILED
+        : { state: 'RUNNING' },
+    )
+    await apply({ shop: sink('orders'), broken: sink('orders') })
+    const names = await runningConnectors(trial.hosts())
+    expect(names).toEqual(['shop'])
+    isUpgraded = true
+    await awaitConnectors(trial.hosts(), names, options)
+  }
+
+  test('passes if a connector recovers', () =>
+    expect(check((seconds) => seconds < 50)).resolves.toBeUndefined())
+
+  test.each<[string, (seconds: number) => boolean]>([
+    ['fails after a timeout', (seconds) => seconds >= 11],
+    ['fails again and again', (seconds) => seconds % 10 > 5],
+  ])('names the error of a connector that %s', (_, failsAt) =>
+    expect(check(failsAt)).rejects.toThrow(/do not run now:\n  shop: The certificate is not trusted.\nFix/),
+  )
+
+  test('asks nothing of a cluster without workers', async () => {
+    await apply()
+    expect(await runningConnectors(trial.hosts())).toEqual([])
+  })
 })
