@@ -3,7 +3,7 @@ import { Socket } from 'node:net'
 
 import type { ConnectionSettings } from '../connection-settings.ts'
 import type { Constraint, Dialect, Failure, Login, Parameter, Row, Session } from './dialect.ts'
-import { tlsOf } from './tls.ts'
+import { tlsAdvice, tlsOf } from './tls.ts'
 
 const GOODBYE_MS = 1000
 const KEEP_ALIVE_MS = 30_000
@@ -108,7 +108,8 @@ export class Database {
       throw this.#explain(
         'log in',
         error,
-        ' Check the server, connection.url, connection.user and connection.password.',
+        tlsAdvice(error as Error, this.dialect.failureOf(error) === 'no TLS') ??
+          ' Check the server, connection.url, connection.user and connection.password.',
       )
     }
   }

@@ -53,3 +53,14 @@ export async function tlsOf({ tls, parameters }: JdbcUrl): Promise<Tls | undefin
     ...(key && { key: key.export({ format: 'pem', type: 'pkcs8' }).toString() }),
   }
 }
+
+/** What to do about a login that has failed. Undefined if TLS is not the cause. */
+export function tlsAdvice({ message }: Error, hasNoTls: boolean): string | undefined {
+  if (hasNoTls)
+    return ' Turn TLS on at the server. To send the password and the rows unencrypted, add sslmode=prefer to connection.url.'
+  if (/certificate's altnames/.test(message))
+    return " Use a host name that the server's certificate has. To check only its CA, add sslmode=verify-ca to connection.url."
+  if (/self.signed certificate|unable to (verify|get).* certificate/.test(message))
+    return " Add sslrootcert=FILE to connection.url, with the PEM file of the server's CA. To encrypt without checking the server, add sslmode=require."
+  return undefined
+}

@@ -1,4 +1,5 @@
 /** Reads the URLs of Java's drivers for Postgres, MySQL and MariaDB. A URL may have a password, so no error quotes a value. */
+import { isLoopback } from '../../../../common/runtime/loopback.ts'
 
 export type TlsMode = 'disable' | 'prefer' | 'require' | 'verify-ca' | 'verify-full'
 
@@ -67,21 +68,23 @@ export function parseUrl(text: string): JdbcUrl {
     return Math.min(Number(given) * (isPostgres ? 1000 : 1), 2 ** 31 - 1) || usualMs
   }
   const decoded = (name: string): string | undefined => parts[name] && decodeURIComponent(parts[name])
+  const host = parts['host']!.replaceAll(/[[\]]/g, '')
   return {
     system: isPostgres ? 'postgres' : 'mysql',
-    host: parts['host']!.replaceAll(/[[\]]/g, ''),
+    host,
     port: Number(parts['port'] ?? (isPostgres ? 5432 : 3306)),
     database: decoded('database') ?? '',
     user: parameters.get('user') ?? decoded('user'),
     password: parameters.get('password') ?? decoded('password'),
-    tls: tlsModeOf(driver, parameters),
+    tls: tlsModeOf(driver, parameters, isLoopback(host.toLowerCase())),
     connectTimeoutMs: timeoutMs('connectTimeout', 10_000),
     socketTimeoutMs: timeoutMs('socketTimeout', 300_000),
     parameters,
   }
 }
 
-function tlsModeOf(driver: string, parameters: ReadonlyMap<string, string>): TlsMode {
+/** The server of another machine must prove its name, unless a parameter waives that. */
+function tlsModeOf(driver: string, parameters: ReadonlyMap<string, string>, isLocal: boolean): TlsMode {
   const isOn = (name: string): boolean =>
     parameters.has(name) && !/^(false|no|0)$/i.test(parameters.get(name)!)
   const named = parameters.get('sslmode')
@@ -90,10 +93,15 @@ function tlsModeOf(driver: string, parameters: ReadonlyMap<string, string>): Tls
     if (mode) return mode
     throw new Error('Its parameter sslmode must be disable, prefer, require, verify-ca or verify-full.')
   }
-  if (!['ssl', 'usessl', 'requiressl', 'verifyservercertificate'].some(isOn))
-    return parameters.has('usessl') ? 'disable' : 'prefer'
-  if (driver === 'mysql') return isOn('verifyservercertificate') ? 'verify-ca' : 'require'
-  if (isOn('trustservercertificate') || parameters.get('sslfactory')?.endsWith('.NonValidatingFactory'))
-    return 'require'
+  const isOff = (name: string): boolean => parameters.has(name) && !isOn(name)
+  const trustsAll =
+    isOff('verifyservercertificate') ||
+    isOn('trustservercertificate') ||
+    parameters.get('sslfactory')?.endsWith('.NonValidatingFactory') === true
+  if (!['ssl', 'usessl', 'requiressl', 'verifyservercertificate'].some(isOn)) {
+    if (isOff('usessl')) return 'disable'
+    if (isLocal || trustsAll || isOff('ssl')) return 'prefer'
+  } else if (driver === 'mysql' && isOn('verifyservercertificate')) return 'verify-ca'
+  else if (trustsAll || (driver === 'mysql' && isLocal)) return 'require'
   return isOn('disablesslhostnameverification') ? 'verify-ca' : 'verify-full'
 }

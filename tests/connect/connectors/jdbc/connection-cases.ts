@@ -22,8 +22,11 @@ export function connectionCases(scene: Scene, { ca }: TestLeaf): void {
     await open('sslmode=require')
     await open(`sslmode=verify-full&${trust}`)
     await open(`sslMode=VERIFY_CA&${trust}`, 'localhost')
-    await expect(open('sslmode=verify-ca')).rejects.toThrow('certificate')
-    await expect(open(`sslMode=VERIFY_IDENTITY&${trust}`, 'localhost')).rejects.toThrow('does not match')
+    await expect(open('sslmode=verify-ca')).rejects.toThrow(/certificate.*sslrootcert=FILE.*sslmode=require/)
+    await open(`sslmode=verify-full&sslrootcert=${caFile}`)
+    await expect(open(`sslMode=VERIFY_IDENTITY&${trust}`, 'localhost')).rejects.toThrow(
+      /does not match.*sslmode=verify-ca/,
+    )
   })
 
   test('a refused login does not show the password', async () => {

@@ -13,7 +13,15 @@ function errorsOf(plugin: Configurable, properties: Properties): string {
 }
 
 test.each([
-  ['postgresql://db/shop', { port: 5432, database: 'shop', tls: 'prefer' }],
+  ['postgresql://db/shop', { port: 5432, database: 'shop', tls: 'verify-full' }],
+  ['postgresql://localhost/shop', { tls: 'prefer' }],
+  ['postgresql://db/shop?sslmode=prefer', { tls: 'prefer' }],
+  ['mysql://db/shop', { tls: 'verify-full' }],
+  ['mysql://db/shop?useSSL=true', { tls: 'verify-full' }],
+  ['mysql://db/shop?useSSL=true&verifyServerCertificate=false', { tls: 'require' }],
+  ['mysql://[::1]/shop?useSSL=true', { tls: 'require' }],
+  ['mariadb://db/shop', { tls: 'verify-full' }],
+  ['mariadb://127.0.0.1/shop', { tls: 'prefer' }],
   [
     'postgresql://[::1]:6/a%20b?ssl&password=a%26@',
     { host: '::1', port: 6, database: 'a b', tls: 'verify-full', password: 'a&@' },
