@@ -2,6 +2,7 @@
 import { connectorMetrics } from '../../common/runtime/connector-metrics.ts'
 import { admit } from '../config/admission.ts'
 import { connectorOf, keysOf, named, objectOf } from '../config/connector-file.ts'
+import { masked } from '../config/masking.ts'
 import type { Flat } from '../plugin/data.ts'
 import { type StoredConnector, type Target, withoutNulls } from '../store/configs.ts'
 import { type State, statusKey } from '../store/statuses.ts'
@@ -88,7 +89,7 @@ export function connectorRoutes({ parts, changes, tasks }: Worker): Routes {
 
     'GET /connectors/*/tasks'(_, name) {
       const { config: properties, tasks: ids } = info(name)
-      const { taskClass } = admit(config, properties).tasks
+      const { taskClass } = admit(config, existing(parts, name).properties).tasks
       return [200, ids.map((id) => ({ id, config: { ...properties, 'task.class': taskClass } }))]
     },
     'GET /connectors/*/tasks/*/status'(_, name, task) {
@@ -162,7 +163,7 @@ function typeOf({ config }: WorkerParts, { properties }: StoredConnector): strin
 function infoOf(parts: WorkerParts, connector: StoredConnector) {
   const { name, properties, taskCount } = connector
   const tasks = Array.from({ length: taskCount }, (_, task) => ({ connector: name, task }))
-  return { name, config: properties, tasks, type: typeOf(parts, connector) }
+  return { name, config: masked(parts.config.catalog, properties), tasks, type: typeOf(parts, connector) }
 }
 
 function statusOf(parts: WorkerParts, connector: StoredConnector) {

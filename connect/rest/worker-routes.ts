@@ -2,6 +2,8 @@
 import { admit } from '../config/admission.ts'
 import { keysOf } from '../config/connector-file.ts'
 import { CONNECTOR_KEYS } from '../config/connector-keys.ts'
+import { hasLiteralSecret } from '../config/literal-secrets.ts'
+import { MASK } from '../config/masking.ts'
 import type { Plugin } from '../plugin/plugins.ts'
 import { type Problem, type Properties, type Setting, setting } from '../plugin/settings.ts'
 import { withoutNulls } from '../store/configs.ts'
@@ -115,7 +117,7 @@ function validationOf({ config }: WorkerParts, properties: Properties): object {
       definition: definitionOf(name, one, index),
       value: {
         name,
-        value: one.type === 'PASSWORD' && text ? '[hidden]' : text,
+        value: text && (one.type === 'PASSWORD' || hasLiteralSecret(name, text)) ? MASK : text,
         recommended_values: one.choices ?? [],
         errors: messagesOf(errors.filter(({ key }) => key === name)),
         visible: true,

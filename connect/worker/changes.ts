@@ -6,6 +6,7 @@ import { SerialQueue } from '../../common/runtime/queue.ts'
 import { type Admission, admit } from '../config/admission.ts'
 import { conflictsOf } from '../config/conflicts.ts'
 import { named, type NewConnector } from '../config/connector-file.ts'
+import { maskProblems, unmasked } from '../config/masking.ts'
 import { resolve } from '../config/references.ts'
 import type { Problem, Properties } from '../plugin/settings.ts'
 import { type StoredConnector, type Target, withoutNulls } from '../store/configs.ts'
@@ -78,10 +79,11 @@ export class Changes {
       })
   }
 
-  async #put(wanted: NewConnector): Promise<boolean> {
+  async #put(given: NewConnector): Promise<boolean> {
     const { configs } = this.#parts
+    const before = configs.get(given.name)
+    const wanted = { ...given, properties: unmasked(given.properties, before?.properties) }
     const { tasks } = this.#admitted(wanted)
-    const before = configs.get(wanted.name)
     if (!isDeepStrictEqual(before?.properties, wanted.properties))
       await configs.put(wanted.name, wanted.properties, tasks)
     return before === undefined
@@ -107,7 +109,11 @@ export class Changes {
       throw new Refusal(413, `The config has ${bytes} bytes. The limit is ${MAX_CONFIG_BYTES}.`)
     const admission = admit(this.#parts.config, properties)
     const { warnings } = admission
-    const errors = [...admission.errors, ...this.#newConflicts(name, properties)]
+    const errors = [
+      ...maskProblems(this.#parts.config.catalog, properties),
+      ...admission.errors,
+      ...this.#newConflicts(name, properties),
+    ]
     if (errors.length > 0)
       throw new Refusal(
         400,

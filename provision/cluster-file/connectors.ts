@@ -4,8 +4,9 @@ import path from 'node:path'
 import { parseProperties, parsePropertyLines } from '../../common/properties/properties-file.ts'
 import { EncodingError, readText } from '../../common/runtime/text-file.ts'
 import { asTyped, isJsonAfterComment } from '../../connect/config/connector-file.ts'
+import { hasLiteralSecret, REFERENCE } from '../../connect/config/literal-secrets.ts'
 import { parseNumbersBy } from '../../connect/convert/json-text.ts'
-import type { Properties } from '../../connect/plugin/settings.ts'
+import type { Properties, Setting } from '../../connect/plugin/settings.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Checked, ClusterFile } from './cluster-file.ts'
 import { companion, type Report } from './companions/companion.ts'
@@ -52,10 +53,6 @@ export const SECRET_REFERENCE = /\$\{secret:(\w[\w.-]*)\}/g
 
 /** Not 8083, because a worker of the operator's own may have that port. */
 const DEFAULTS = { memoryMiB: 1024, port: 9408 }
-const SECRET_KEY =
-  /(password|passphrase|secret|token|(secret|secret\.access|api|private|keystore)\.key|jaas\.config|user\.info)$/i
-const SECRET_IN_VALUE =
-  /:\/\/[^/@:\s]*:[^/@\s]+@|[?&;]\w*password=[^&;]|(authorization|api-key|-token)\s*:(?!\s*(basic|bearer)?\s*([|,]|$))/i
 const OWN_SETTING =
   /^((producer|consumer|admin)\.)?(bootstrap\.servers$|(group|client)\.id$|security\.|sasl\.|ssl\.)|^(listeners|rest\.|config\.providers|plugin\.path$|\w+\.storage\.topic$)/
 
@@ -161,14 +158,11 @@ function keysIn(file: string): WrittenKeys {
 }
 
 /** The message never shows the value. */
-export function secretProblem(
-  key: string,
-  value: string,
-  isSecret = SECRET_KEY.test(key),
-): string | undefined {
+export function secretProblem(key: string, value: string, declared?: Setting): string | undefined {
   const rest = value.replaceAll(SECRET_REFERENCE, '')
   const advice = 'Write ${secret:NAME}, and run: npm run provision -- connector-secret NAME'
-  if (/\$\{[^}:]*:[^}]*\}/.test(rest)) return `the workers on hosts cannot resolve this reference. ${advice}`
-  const isPlain = (isSecret && value !== '' && rest === value) || SECRET_IN_VALUE.test(rest)
-  return isPlain ? `has a secret, which does not belong in this file. ${advice}` : undefined
+  if (rest.search(REFERENCE) >= 0) return `the workers on hosts cannot resolve this reference. ${advice}`
+  return hasLiteralSecret(key, value, declared)
+    ? `has a secret, which does not belong in this file. ${advice}`
+    : undefined
 }

@@ -36,8 +36,6 @@ import { registryKeys, SCHEMAS } from '../../cluster-file/companions/schemas.ts'
 
 /** The hosts keep the plugins in the desired state, which each run reads. */
 const MOST_DESIRED_KIB = 256
-/** The HTTP sinks hide these keys like passwords, but most headers are no secret. */
-const ANY_HEADERS = /(?<!sensitive\.)headers(\.additional)?$/
 
 /** Null if the cluster has no Connect. Throws ProvisionError with all mistakes. */
 export async function wantedWorkers(target: HostsTarget, isSecure: boolean): Promise<WantedWorkers | null> {
@@ -150,7 +148,7 @@ function problemsOnHosts(
     const message =
       paths.has(key) && !isAllowed(value)
         ? `${value} is not in ${folders.join(' or ')}. To let connectors read in other folders, list them as file.folders in connect.settings`
-        : secretProblem(key, value, declared.get(key)?.type === 'PASSWORD' && !ANY_HEADERS.test(key))
+        : secretProblem(key, value, declared.get(key))
     return message === undefined ? [] : { key, message: `${key}: ${message}` }
   })
 }

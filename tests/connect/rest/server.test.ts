@@ -8,7 +8,9 @@ import { RestServer } from '../../../connect/rest/server.ts'
 import { Loggers } from '../../../connect/worker/loggers.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 import { waitUntil } from '../../support/wait-until.ts'
+import { defineSink, setting } from '../../../connect/api.ts'
 import { workerConfigOf } from '../../../connect/config/worker-config.ts'
+import type { Properties } from '../../../connect/plugin/settings.ts'
 import { testAuthority, tlsSettings } from '../../support/certificates.ts'
 import { WorkerScene } from '../support/worker-scene.ts'
 
@@ -122,4 +124,47 @@ test('a second worker gets neither the port nor the offsets file of the first', 
     'another program has this port',
   )
   await expect(scene.worker('standalone')).rejects.toThrow('another worker uses it')
+})
+
+test('no answer has a password, and a client that sends an answer back keeps the passwords', async () => {
+  const seen: Properties[] = []
+  const plugin = defineSink({
+    name: 'Vault',
+    settings: { word: setting.secret(), 'connection.url': setting.secret(), note: setting.text() },
+    open: ({ properties }) => (seen.push(properties), { write: async () => {} }),
+  })
+  const providers = {
+    'config.providers': 'env',
+    'config.providers.env.class': 'org.apache.kafka.common.config.provider.EnvVarConfigProvider',
+  }
+  const { rest } = await scene.worker('standalone', providers, [plugin])
+  const secrets = {
+    word: 'hush-1',
+    'connection.url': 'jdbc:mysql://db/shop?password=hush-2',
+    'consumer.override.sasl.jaas.config': 'PlainLoginModule required username="u" password="hush-3";',
+  }
+  const config = {
+    'connector.class': 'Vault',
+    topics: 'vault',
+    note: 'first',
+    'api.token': '${env:PATH}',
+    ...secrets,
+  }
+  const answers = [
+    await rest.call('POST', '/connectors', { name: 'vault', config }),
+    await rest.call('PUT', '/connectors/vault/config', config),
+    await rest.call('PATCH', '/connectors/vault/config', { note: 'first' }),
+    await rest.call('PUT', '/connector-plugins/Vault/config/validate', config),
+  ]
+  for (const path of ['?expand=info', '/vault', '/vault/config', '/vault/tasks'])
+    answers.push(await rest.call('GET', `/connectors${path}`))
+  expect(answers.filter(({ status }) => status > 201)).toEqual([])
+  expect(JSON.stringify(answers)).not.toContain('hush')
+
+  const shown = (await rest.call<Properties>('GET', '/connectors/vault/config')).body
+  expect(shown).toMatchObject({ word: '[hidden]', 'api.token': '${env:PATH}', note: 'first' })
+  await rest.put('vault', { ...shown, note: 'second' })
+  await waitUntil(() => seen.at(-1)?.['note'] === 'second', 'the task has the new keys')
+  expect(seen.at(-1)).toMatchObject(secrets)
+  await expect(rest.put('copy', { ...shown, name: 'copy' })).rejects.toThrow('word is [hidden]')
 })
