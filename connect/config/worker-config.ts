@@ -36,6 +36,10 @@ export async function workerConfigOf(mode: Mode, given: Properties): Promise<Wor
       throw new ConfigError(resolved.hide(problems.map(({ message }) => message).join('\n')))
   }
   refuse([...resolved.problems, ...errors])
+  if (mode === 'standalone' && given['config.storage.topic'] && !given['offset.storage.file.filename'])
+    throw new ConfigError(
+      'The file has config.storage.topic, so it is for connect-distributed. For a standalone worker, remove that key, or set offset.storage.file.filename.',
+    )
   const settings = values as WorkerSettings
   const group = mode === 'distributed' ? (values as GroupSettings) : undefined
   if (

@@ -101,7 +101,10 @@ const OF_ALL = {
 }
 
 const STANDALONE = {
-  'offset.storage.file.filename': setting.text({ doc: 'The file with the offsets of the sources.' }),
+  'offset.storage.file.filename': setting.text({
+    optional: true,
+    doc: 'The file with the offsets of the sources. Default: `~/.local/state/brokerkit/connect/CLUSTER_ID.offsets`.',
+  }),
 }
 
 const DISTRIBUTED = {

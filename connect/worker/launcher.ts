@@ -1,6 +1,6 @@
 /** Makes one try of a task: it resolves the references, fences former tasks, and serves the task's calls. */
 import { createHash } from 'node:crypto'
-import { hostname } from 'node:os'
+import { homedir, hostname } from 'node:os'
 import path from 'node:path'
 
 import { ConfigError } from '../../common/properties/config-error.ts'
@@ -147,8 +147,8 @@ export function orderOf(
   task = { index: 0, count: 1 },
 ): TaskOrder {
   const { group, catalog } = config
-  const home =
-    group?.['group.id'] ?? `${hostname()} ${path.resolve(config.properties['offset.storage.file.filename']!)}`
+  const file = config.properties['offset.storage.file.filename']
+  const home = group?.['group.id'] ?? `${hostname()} ${file ? path.resolve(file) : homedir()}`
   const hasTransactions =
     writesExactlyOnce(config) && catalog.find(properties['connector.class'], 'source') !== undefined
   return {

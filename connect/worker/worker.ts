@@ -51,7 +51,10 @@ export class Worker {
         warn(`The worker cannot reach a broker, and tries again. ${message}`)
       },
     })
-    const [configs, offsets, statuses] = await logsOf(cluster, config, warn)
+    const [configs, offsets, statuses] = await logsOf(cluster, config, warn).catch((error: unknown) => {
+      cluster.close()
+      throw error
+    })
     return new Worker(cluster, {
       id,
       config,
@@ -110,7 +113,11 @@ async function logsOf(
 ): Promise<[Log, Log, Log]> {
   if (group === undefined) {
     const { FileLog } = await import('../store/file-log.ts')
-    return [new MemoryLog(), new FileLog(properties['offset.storage.file.filename']!.trim()), new MemoryLog()]
+    const { defaultOffsetsFile } = await import('../store/default-file.ts')
+    const file =
+      properties['offset.storage.file.filename']?.trim() ||
+      (await defaultOffsetsFile((await cluster.metadata([])).clusterId ?? 'unknown'))
+    return [new MemoryLog(), new FileLog(file), new MemoryLog()]
   }
   const { TopicLog } = await import('../store/topic-log.ts')
   const logOf = (kind: 'config' | 'offset' | 'status'): Log => {

@@ -1,6 +1,6 @@
 /** Workers as processes: their files, their exit codes, plugins, and faults. */
 import { once } from 'node:events'
-import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { execa } from 'execa'
@@ -14,16 +14,17 @@ const scene = new WorkerScene()
 const textOf = (name: string): string =>
   existsSync(`${scene.folder}/${name}`) ? readFileSync(`${scene.folder}/${name}`, 'utf8') : ''
 
-/** The sample files, with this test's addresses and offsets. */
+/** The sample files, with this test's addresses and folder for state. */
 function standalone(...names: string[]) {
   cpSync(`${ROOT}/config`, `${scene.folder}/config`, { recursive: true })
   appendFileSync(
     `${scene.folder}/config/connect-standalone.properties`,
-    `plugin.path=libs/connect-file-4.3.1.jar\nbootstrap.servers=${scene.bootstrap}\nlisteners=http://127.0.0.1:0\noffset.storage.file.filename=offsets\n`,
+    `plugin.path=libs/connect-file-4.3.1.jar\nbootstrap.servers=${scene.bootstrap}\nlisteners=http://127.0.0.1:0\n`,
   )
   const files = names.map((name) => `config/connect-${name}.properties`)
   const child = execa(`${ROOT}/bin/connect-standalone.sh`, files, {
     cwd: scene.folder,
+    env: { XDG_STATE_HOME: `${scene.folder}/state` },
     reject: false,
     all: true,
   })
@@ -49,6 +50,7 @@ test("Kafka's quickstart works, and a second start repeats nothing", async () =>
     expect(exitCode).toBe(0)
   }
   expect(textOf('test.sink.txt')).toBe('foo\nbar\nAnother line\n')
+  expect(statSync(`${scene.folder}/state/brokerkit/connect`).mode & 0o777).toBe(0o700)
   expect((await scene.values('connect-test'))[0]).toBe(
     '{"schema":{"type":"string","optional":false},"payload":"foo"}',
   )
