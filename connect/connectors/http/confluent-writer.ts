@@ -80,7 +80,9 @@ function itemMaker({ settings, log }: ConfluentContext): (record: SinkRecord) =>
     if (onNull === 'delete')
       return { record, target: targetOf('DELETE', deletionTemplate(url, record), record), content: '' }
     if (onNull === 'fail')
-      throw new Error('The record is a tombstone. To skip tombstones, set behavior.on.null.values=ignore.')
+      throw new Error(
+        'The record is a tombstone. To send tombstones as DELETE requests, set behavior.on.null.values=delete. To skip them, set behavior.on.null.values=ignore.',
+      )
     if (onNull === 'log') log.warn(`${skipped(record)} The record is a tombstone.`)
     return undefined
   }

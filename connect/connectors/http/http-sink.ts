@@ -62,7 +62,7 @@ const settings = {
     doc: 'Separates the patterns, and the replacements.',
   }),
   'behavior.on.null.values': setting.choice(['ignore', 'log', 'delete', 'fail'], {
-    default: 'ignore',
+    default: 'fail',
     doc: 'Whether a tombstone is skipped, skipped with a warning, sent as DELETE, or a bad record.',
   }),
   'behavior.on.error': setting.choice(['fail', 'log', 'ignore'], {

@@ -128,7 +128,10 @@ const settings = {
   }),
   'timestamp.extractor': setting.custom(
     (text) => classOf(['Wallclock', 'Record', 'RecordField'])(text.replace(/TimestampExtractor$/, '')),
-    { default: 'Wallclock', doc: 'Where the time of a record comes from: Wallclock, Record or RecordField.' },
+    {
+      default: 'Record',
+      doc: 'Where the time of a record comes from: Record, RecordField or Wallclock, with which a crash can repeat records.',
+    },
   ),
   'timestamp.field': setting.text({
     default: 'timestamp',

@@ -16,6 +16,9 @@ type Mapping = readonly [Schema, ((text: string) => Value) | ((bytes: Buffer) =>
 const DATE: Schema = { type: 'int32', name: LOGICAL.date, version: 1 }
 const TIME: Schema = { type: 'int32', name: LOGICAL.time, version: 1 }
 const TIMESTAMP: Schema = { type: 'int64', name: LOGICAL.timestamp, version: 1 }
+const MICRO_TIME: Schema = { type: 'int64', name: 'io.debezium.time.MicroTime', version: 1 }
+const MICRO_TIMESTAMP: Schema = { type: 'int64', name: 'io.debezium.time.MicroTimestamp', version: 1 }
+const ZONED_TIMESTAMP: Schema = { type: 'string', name: 'io.debezium.time.ZonedTimestamp', version: 1 }
 const DAY_MICROS = 86_400_000_000n
 const INT64_DIGITS = 18
 /** Java's scale for a NUMERIC without limits. */
@@ -24,6 +27,11 @@ const ENDS_OF_TIME = new Map([
   ['infinity', '9999-12-31'],
   ['-infinity', '0001-01-01'],
 ])
+
+/** The row is good, and its field could hold only a similar value. So `errors.tolerance` must not skip it. */
+export class Inexact extends Error {
+  readonly isLasting = true
+}
 
 export function rowFormat(
   table: string | undefined,
@@ -46,8 +54,14 @@ export function rowFormat(
       return cell === null ? null : mappings[index]![1](cell as never)
     } catch (cause) {
       const { name, isOptional } = columns[index]!
-      if (isOptional && String(cell).startsWith('0000-00-00')) return null
-      throw new Error(`In the column ${name}, ${(cause as Error).message}`, { cause })
+      if (isOptional && String(cell).startsWith('0000-00-00')) {
+        if (settings['allow.rounding']) return null
+        throw new Inexact(
+          `In the column ${name}, ${String(cell)} is not a date. To write null for it, set allow.rounding=true.`,
+        )
+      }
+      const message = `In the column ${name}, ${(cause as Error).message}`
+      throw cause instanceof Inexact ? new Inexact(message) : new Error(message, { cause })
     }
   }
   return {
@@ -79,23 +93,14 @@ function mappingOf(column: Column, settings: SourceSettings): Mapping {
     case 'numeric':
       return numericMapping(column, settings)
     case 'year':
-      return [DATE, (text: string) => dateOf(instantOf(`${text}-01-01`, UTC))]
+      return [DATE, (text: string) => dateOf(instantOf(`${text}-01-01`, UTC, settings), text, settings)]
     case 'date':
-      return [DATE, (text: string) => dateOf(instantOf(text, UTC))]
+      return [DATE, (text: string) => dateOf(instantOf(text, UTC, settings), text, settings)]
     case 'time':
-      return [
-        TIME,
-        (text: string) =>
-          dateOf(
-            restOf(
-              settings['db.timezone'].instantOf(`1970-01-01 ${text}`) ?? unfit(text, 'a time of day'),
-              DAY_MICROS,
-            ),
-          ),
-      ]
+      return timeMapping(settings)
     case 'timestamp':
     case 'instant':
-      return timestampMapping(settings)
+      return timestampMapping(column, settings)
     case 'string':
     case 'json':
     default:
@@ -122,15 +127,30 @@ function numericMapping(column: Column, settings: SourceSettings): Mapping {
   return decimalMapping(column)
 }
 
-function timestampMapping({ 'timestamp.granularity': form, 'db.timezone': zone }: SourceSettings): Mapping {
-  if (form === 'connect_logical') return [TIMESTAMP, (text: string) => dateOf(instantOf(text, zone))]
+function timeMapping(settings: SourceSettings): Mapping {
+  const microsOf = (text: string, zone: TimeZone): bigint =>
+    restOf(zone.instantOf(`1970-01-01 ${text}`) ?? unfit(text, 'a time of day'), DAY_MICROS)
+  return settings['timestamp.granularity'] === 'micros_logical'
+    ? [MICRO_TIME, (text: string) => Number(microsOf(text, UTC))]
+    : [TIME, (text: string) => dateOf(microsOf(text, settings['db.timezone']), text, settings)]
+}
+
+function timestampMapping({ kind, isInSessionZone }: Column, settings: SourceSettings): Mapping {
+  const { 'timestamp.granularity': form, 'db.timezone': zone } = settings
+  const microsOf = (text: string): bigint => instantOf(text, zone, settings)
+  if (form === 'connect_logical') return [TIMESTAMP, (text: string) => dateOf(microsOf(text), text, settings)]
+  // As in Debezium, a column without a zone keeps its reading of the clock.
+  if (form === 'micros_logical')
+    return kind === 'instant' || isInSessionZone
+      ? [ZONED_TIMESTAMP, (text: string) => `${UTC.textOf(microsOf(text)).replace(' ', 'T')}Z`]
+      : [MICRO_TIMESTAMP, (text: string) => int64Of(String(instantOf(text, UTC, settings)))]
   const isNanos = form.startsWith('nanos')
   if (form.includes('iso'))
     return [
       { type: 'string' },
-      (text: string) => zone.textOf(instantOf(text, zone)).replace(' ', 'T') + (isNanos ? '000' : ''),
+      (text: string) => zone.textOf(microsOf(text)).replace(' ', 'T') + (isNanos ? '000' : ''),
     ]
-  const count = (text: string): string => String(instantOf(text, zone) * (isNanos ? 1000n : 1n))
+  const count = (text: string): string => String(microsOf(text) * (isNanos ? 1000n : 1n))
   return form.endsWith('long')
     ? [{ type: 'int64' }, (text: string) => int64Of(count(text))]
     : [{ type: 'string' }, count]
@@ -144,16 +164,18 @@ export function int64Of(text: string): number | bigint {
     : unfit(text, 'an int64')
 }
 
-function instantOf(text: string, zone: TimeZone): bigint {
-  return (
-    zone.instantOf(text) ??
-    UTC.instantOf(ENDS_OF_TIME.get(text) ?? '') ??
-    unfit(text, 'a date of the years 1 to 9999')
-  )
+function instantOf(text: string, zone: TimeZone, settings: SourceSettings): bigint {
+  const end = ENDS_OF_TIME.get(text)
+  if (end === undefined) return zone.instantOf(text) ?? unfit(text, 'a date of the years 1 to 9999')
+  if (settings['allow.rounding']) return UTC.instantOf(end)!
+  throw new Inexact(`${text} is not a date. To write ${end} for it, set allow.rounding=true.`)
 }
 
-function dateOf(micros: bigint): Date {
-  return new Date(millisOf(micros))
+function dateOf(micros: bigint, text: string, settings: SourceSettings): Date {
+  if (micros % 1000n === 0n || settings['allow.rounding']) return new Date(millisOf(micros))
+  throw new Inexact(
+    `${text} has microseconds, but its field holds only milliseconds. To keep them, set timestamp.granularity=micros_logical, which changes the types of the fields for times. To cut them, set allow.rounding=true.`,
+  )
 }
 
 function unfit(text: string, what: string): never {

@@ -7,7 +7,7 @@ import type { Database } from '../database/database.ts'
 import type { Column, OpenTransaction, Row } from '../database/dialect.ts'
 import { millisOf } from '../database/time-zone.ts'
 import { offsetText, serverSeconds, sessionZone } from '../server-zone.ts'
-import { type RowFormat, rowFormat } from './fields.ts'
+import { Inexact, type RowFormat, rowFormat } from './fields.ts'
 import { Horizon } from './horizon.ts'
 import type { Input } from './inputs.ts'
 import { type Place, RowOrder } from './row-order.ts'
@@ -197,11 +197,9 @@ export class InputReader {
       } catch (error) {
         const { id, time } = this.#order.placeOf(row)
         const which = id ?? time ?? `with ${this.#columns![0]!.name}=${String(row[0]).slice(0, 50)}`
-        this.#context.reject(
-          new Error(
-            `Cannot read the row ${which} of ${this.#input.name}. ${(error as Error).message} Correct the row, or cast the column to text in a query.`,
-          ),
-        )
+        const message = `Cannot read the row ${which} of ${this.#input.name}. ${(error as Error).message}`
+        if (error instanceof Inexact) throw new Inexact(message)
+        this.#context.reject(new Error(`${message} Correct the row, or cast the column to text in a query.`))
       }
     }
     return records

@@ -91,6 +91,7 @@ export const SETTINGS = {
   'timestamp.granularity': setting.choice(
     [
       'connect_logical',
+      'micros_logical',
       'micros_long',
       'micros_string',
       'micros_iso_datetime_string',
@@ -98,8 +99,15 @@ export const SETTINGS = {
       'nanos_string',
       'nanos_iso_datetime_string',
     ],
-    { default: 'connect_logical', doc: 'The form of timestamps in records; the default has milliseconds.' },
+    {
+      default: 'connect_logical',
+      doc: 'The form of timestamps in records; the default holds milliseconds, and `micros_logical` (only in brokerkit) has the types of Debezium, also for times.',
+    },
   ),
+  'allow.rounding': setting.boolean({
+    default: false,
+    doc: 'Cuts a time that its field cannot hold to milliseconds, and replaces an infinite or zero date, without a failure (only in brokerkit).',
+  }),
   'wait.for.transactions': setting.boolean({
     default: true,
     doc: 'Holds rows back while an open transaction may still add earlier ones (only in brokerkit).',

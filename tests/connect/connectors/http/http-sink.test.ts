@@ -101,6 +101,14 @@ test('values stay data in the address and in headers', async () => {
   expect(rejected()).toEqual([1, 2, 3, 4])
 })
 
+test('a tombstone stops the task, and either advice lets it go on', async () => {
+  const strict = { 'errors.tolerance': 'none' }
+  const message = await write(strict, [null], ['a']).then(String, (error: Error) => error.message)
+  for (const [, key, value] of message.matchAll(/set (\S+)=(\w+)/g))
+    await write({ ...strict, [key!]: value! }, [null, 1], ['a', 'a'])
+  expect(calls()).toEqual(['DELETE /in/a', 'POST /in 1', 'POST /in 1'])
+})
+
 test('no batch carries a record past the deletion of its key, and a repeated deletion is no error', async () => {
   server.answer = ({ method }) => (method === 'DELETE' ? 404 : 200)
   await write(

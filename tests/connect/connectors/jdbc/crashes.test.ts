@@ -61,6 +61,7 @@ function crashCases(scene: Scene, mode: string): void {
       mode,
       'table.whitelist': 'orders',
       'timestamp.column.name': 'at',
+      'timestamp.granularity': 'micros_logical',
       'poll.interval.ms': '100',
       'batch.max.rows': '100',
     })

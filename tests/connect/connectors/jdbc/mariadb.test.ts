@@ -42,7 +42,11 @@ await describeWith(mariadb, 'JDBC with MariaDB', (programs) => {
     const login = scene.login(`${east}&serverTimezone=Asia/Shanghai`)
     await (await scene.sink(login)).write(recordsOf('zoned', [{ at }]))
     expect(await scene.sql('SELECT UNIX_TIMESTAMP(at) FROM zoned')).toEqual([String(at.getTime() / 1000)])
-    const table = { 'table.whitelist': 'zoned', 'wait.for.transactions': 'false' }
+    const table = {
+      'table.whitelist': 'zoned',
+      'timestamp.granularity': '',
+      'wait.for.transactions': 'false',
+    }
     expect(await scene.source({ ...login, ...table }).rows(1)).toEqual([{ id: 1, at }])
     const guessing = scene.source({ ...scene.login(east), ...table })
     await guessing.rows(1)

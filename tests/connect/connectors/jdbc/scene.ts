@@ -93,10 +93,17 @@ export class Scene {
     }
   }
 
+  /** The tables of most tests have microseconds. An empty `timestamp.granularity` gives its default. */
   source(properties: Properties, stored: readonly Position[] = [], task = { index: 0, count: 1 }) {
     const context = sourceContext(
       jdbcSource,
-      { ...this.login(), mode: 'incrementing', 'poll.interval.ms': '20', ...properties },
+      {
+        ...this.login(),
+        mode: 'incrementing',
+        'poll.interval.ms': '20',
+        'timestamp.granularity': 'micros_logical',
+        ...properties,
+      },
       stored,
     )
     // A task reads this key once in each poll.

@@ -3,7 +3,7 @@ import { jdbcSource } from '../../../../connect/connectors/jdbc/jdbc-source.ts'
 import type { Position, SourceRecord } from '../../../../connect/plugin/data.ts'
 import { waitUntil } from '../../../support/wait-until.ts'
 import { sourceContext } from '../../support/contexts.ts'
-import { type Scene, TOLERANT } from './scene.ts'
+import { recordsOf, type Scene, settingsIn, TOLERANT } from './scene.ts'
 
 export function sourceCases(scene: Scene): void {
   const create = (table: string): Promise<unknown> =>
@@ -193,6 +193,46 @@ export function sourceCases(scene: Scene): void {
     )
     await scene.sql('ALTER TABLE shrinks ADD at DATE')
     await expect(scene.source(byTime('shrinks')).rows(1)).rejects.toThrow('validate.non.null=false')
+  })
+
+  test('microseconds stop the task whatever it tolerates, and either advice lets it go on', async () => {
+    const columns = `id INT, wall ${scene.either('TIMESTAMP', 'DATETIME')}(6), at ${scene.either('TIMESTAMPTZ', 'TIMESTAMP')}(6) NULL, clock TIME(6)`
+    await scene.sql(
+      `CREATE TABLE fine (${columns}); CREATE TABLE fine_copy (${columns});
+      INSERT INTO fine VALUES (1, '2024-07-01 12:00:00.123456', '2024-07-01 12:00:00.000001', '23:00:00.999999')`,
+    )
+    const zone = { 'db.timezone': 'Asia/Tokyo' }
+    const keys = {
+      ...zone,
+      ...TOLERANT,
+      mode: 'bulk',
+      'table.whitelist': 'fine',
+      'timestamp.granularity': '',
+    }
+    const message = await scene
+      .source(keys)
+      .rows(1)
+      .then(String, (error: Error) => error.message)
+    expect(message).toMatch(/column wall, .*123456 has microseconds/)
+    const [keep, cut] = message.split('To cut').map(settingsIn)
+    const [row] = await scene.source({ ...keys, ...cut }).rows(1)
+    expect(row!['wall']).toEqual(new Date('2024-07-01T03:00:00.123Z'))
+    const exact = scene.source({ ...keys, ...keep })
+    const rows = (await exact.rows(1)).slice(0, 1)
+    const { valueSchema } = exact.records()[0]!
+    await (await scene.sink(zone)).write(recordsOf('fine_copy', rows, { valueSchema }))
+    expect(await scene.sql('SELECT id FROM fine JOIN fine_copy USING (id, wall, at, clock)')).toEqual(['1'])
+  })
+
+  test('an infinite or zero date stops the task, unless it may round', async () => {
+    await scene.sql(
+      `${scene.either('', "SET sql_mode = '';")} CREATE TABLE endless (id SERIAL, day DATE); INSERT INTO endless (day) VALUES ('${scene.either('infinity', '0000-00-00')}')`,
+    )
+    const keys = { 'table.whitelist': 'endless' }
+    await expect(scene.source(keys).rows(1)).rejects.toThrow('allow.rounding=true')
+    expect(await scene.source({ ...keys, 'allow.rounding': 'true' }).rows(1)).toMatchObject([
+      { day: scene.either(new Date('9999-12-31'), null) },
+    ])
   })
 
   test('a value that its schema cannot hold is reported with its row and column', async () => {

@@ -34,7 +34,13 @@ export function typeCases(scene: Scene, own: readonly TypeCase[]): void {
       `INSERT INTO typed VALUES (1, ${cases.map(([, literal]) => literal).join()}); INSERT INTO typed (id) VALUES (2)`,
     )
     const read = async (table: string) => {
-      const source = scene.source({ ...zone, mode: 'bulk', 'table.whitelist': table })
+      const source = scene.source({
+        ...zone,
+        'timestamp.granularity': '',
+        'allow.rounding': 'true',
+        mode: 'bulk',
+        'table.whitelist': table,
+      })
       return { rows: (await source.rows(2)).slice(0, 2), valueSchema: source.records()[0]!.valueSchema! }
     }
     const { rows, valueSchema } = await read('typed')

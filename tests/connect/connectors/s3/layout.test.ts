@@ -14,7 +14,13 @@ function entryOf(more: Properties, value: Value, valueSchema?: Schema): Entry {
   return entryMaker(
     context,
     () => 0,
-  )({ topic: 'orders', value, valueSchema, origin: { topic: 'orders', partition: 2, offset: 7 } })
+  )({
+    topic: 'orders',
+    value,
+    valueSchema,
+    ...(!('timestamp.extractor' in more) && { timestamp: Date.UTC(2026, 2, 1) }),
+    origin: { topic: 'orders', partition: 2, offset: 7 },
+  })
 }
 
 const by = (name: string, more: Properties = {}): Properties => ({
@@ -29,6 +35,7 @@ const QUARTERS = { 'path.format': "'dt'=YYYY-MM-dd/HHmm/", 'partition.duration.m
 test.each<[string, Properties, Value]>([
   ['partition=2', {}, 1],
   ['a.b=true/a.c=null', by('Field', { 'partition.field.name': 'a.b,a.c' }), { b: true, c: null }],
+  ['year=2026/month=03/day=01', { 'partitioner.class': 'DailyPartitioner' }, null],
   ['year=1970/month=01/day=01', by('Daily', { 'timestamp.extractor': 'Wallclock' }), null],
   ['dt=2024-12-31/2345', by('TimeBased', QUARTERS), '2024-12-31T23:59:59'],
   ['year=1970/month=01/day=01/hour=06', by('Hourly', { timezone: 'Asia/Kolkata' }), 1_800_000],
