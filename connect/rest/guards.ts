@@ -11,6 +11,7 @@ import { readText } from '../../common/runtime/text-file.ts'
 import type { Listener } from '../config/worker-config.ts'
 import type { WorkerSettings } from '../config/worker-keys.ts'
 import { Refusal } from '../worker/worker-parts.ts'
+import { mayBeOwnUser } from './local-caller.ts'
 
 export function checkHost(settings: WorkerSettings, { host }: Listener, { headers }: IncomingMessage): void {
   if (!isLoopback(host) || headers.host === undefined) return
@@ -36,6 +37,15 @@ export function checkOrigin(
   response.setHeader('Access-Control-Allow-Origin', origin)
   response.setHeader('Access-Control-Allow-Methods', 'GET, POST, PUT, PATCH, DELETE')
   response.setHeader('Access-Control-Allow-Headers', 'Content-Type, Authorization')
+}
+
+/** Whoever changes a connector can use the worker's files and secrets. So without a login, other users of the machine may only look. */
+export async function checkLocalUser({ host }: Listener, { method, socket }: IncomingMessage): Promise<void> {
+  if (method === 'GET' || !isLoopback(host) || (await mayBeOwnUser(socket))) return
+  throw new Refusal(
+    403,
+    "Without a login, only the worker's Unix user and root may make this call. To let others in, set rest.users.file to a file with lines NAME=PASSWORD, and use curl --user NAME.",
+  )
 }
 
 /** Reads the file at each call, so a changed password counts at once. */

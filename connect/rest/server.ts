@@ -16,7 +16,7 @@ import { type Properties, setting } from '../plugin/settings.ts'
 import { messageOf } from '../tasks/order.ts'
 import type { Loggers } from '../worker/loggers.ts'
 import { Refusal } from '../worker/worker-parts.ts'
-import { checkHost, checkLogin, checkOrigin, loginsIn } from './guards.ts'
+import { checkHost, checkLocalUser, checkLogin, checkOrigin, loginsIn } from './guards.ts'
 import { type Answer, dispatch, type Routes } from './routes.ts'
 
 const MAX_BODY_BYTES = 2 ** 20
@@ -103,8 +103,8 @@ export class RestServer {
     if (request.method === 'OPTIONS') return [204]
     if (pathname === '/health' && this.routes === undefined)
       return [503, { status: 'starting', message: STARTING }]
-    if (pathname !== '/health' && settings['rest.users.file'] !== undefined)
-      checkLogin(settings['rest.users.file'], request, response)
+    if (settings['rest.users.file'] === undefined) await checkLocalUser(listener, request)
+    else if (pathname !== '/health') checkLogin(settings['rest.users.file'], request, response)
     if (this.routes === undefined) throw new Refusal(503, STARTING)
     const body = await bodyOf(request)
     return dispatch(this.routes, request.method!, pathname, {

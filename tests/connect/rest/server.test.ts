@@ -4,6 +4,9 @@ import http from 'node:http'
 import https, { type RequestOptions } from 'node:https'
 import tls from 'node:tls'
 
+import { jest } from '@jest/globals'
+import { execa } from 'execa'
+
 import { RestServer } from '../../../connect/rest/server.ts'
 import { Loggers } from '../../../connect/worker/loggers.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
@@ -167,4 +170,32 @@ test('no answer has a password, and a client that sends an answer back keeps the
   await waitUntil(() => seen.at(-1)?.['note'] === 'second', 'the task has the new keys')
   expect(seen.at(-1)).toMatchObject(secrets)
   await expect(rest.put('copy', { ...shown, name: 'copy' })).rejects.toThrow('word is [hidden]')
+})
+
+// Only root can start a process as another user.
+const asRoot = process.platform === 'linux' && process.getuid!() === 0 ? test : test.skip
+
+asRoot('another user of the machine may look, and needs a login to change anything', async () => {
+  const asNobody = async (url: string, method: string, ...more: string[]): Promise<string> => {
+    const words = [
+      '-s',
+      '--noproxy',
+      '*',
+      '-X',
+      method,
+      ...more,
+      `${url}admin/loggers${method === 'GET' ? '' : '/a'}`,
+    ]
+    return (await execa('curl', words, { uid: 65_534, cwd: '/' })).stdout
+  }
+  const level = ['-d', '{"level":"WARN"}']
+  const open = await scene.worker('standalone')
+  expect(await asNobody(open.rest.url, 'GET')).toContain('"root"')
+  expect(await asNobody(open.rest.url, 'PUT', ...level)).toMatch(/403.*rest\.users\.file/)
+  const own = jest.spyOn(process as { getuid(): number }, 'getuid').mockReturnValue(65_534)
+  expect(await asNobody(open.rest.url, 'PUT', ...level).finally(() => own.mockRestore())).toBe('["a"]')
+  await open.stop()
+  writeFileSync(`${scene.folder}/users`, 'ann=word\n')
+  const { rest } = await scene.worker('standalone', { 'rest.users.file': `${scene.folder}/users` })
+  expect(await asNobody(rest.url, 'PUT', ...level, '--user', 'ann:word')).toBe('["a"]')
 })
