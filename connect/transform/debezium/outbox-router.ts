@@ -1,4 +1,5 @@
 /** Debezium's EventRouter turns each new row of an outbox table into the message that the row describes. */
+import { REPEATED } from '../../../common/change-headers.ts'
 import { parseJson } from '../../convert/json-text.ts'
 import { valueText } from '../../convert/value-text.ts'
 import { isFields, isList, isNumeric, perSchema } from '../../convert/values.ts'
@@ -85,6 +86,8 @@ export const outboxRouter = defineTransform({
     const routerOf = perSchema((table) => perTopic((route) => router(table, route, options)))
     return (record) => {
       if (!isChangeEvent(record)) return record.value === null ? null : record
+      // The source has read this row again after a migration, and its message is published.
+      if (record.headers?.some(({ key }) => key === REPEATED)) return null
       const isUpdate = record.value['op'] === 'u'
       if (isUpdate && options['table.op.invalid.behavior'] === 'fatal')
         throw new Error(

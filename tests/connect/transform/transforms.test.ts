@@ -1,4 +1,5 @@
 /** What the comparison with Java does not show: messages, and the identity of schemas. */
+import { REPEATED } from '../../../common/change-headers.ts'
 import type { Schema, Value } from '../../../connect/plugin/data.ts'
 import { settingsOf } from '../../../connect/plugin/read-settings.ts'
 import type { Properties } from '../../../connect/plugin/settings.ts'
@@ -64,6 +65,20 @@ test('EventRouter warns that it skips updates', () => {
   const update = { topic: 't', value: { op: 'u', after: { a: 1 } }, valueSchema: envelope }
   expect([route(update), route(update)]).toEqual([null, null])
   expect(warnings).toEqual([expect.stringContaining('skips an update')])
+})
+
+test('EventRouter does not publish a row again that the source has read after a migration', () => {
+  const route = transformOf('EventRouter', {})
+  const row = { id: '1', aggregatetype: 'order', aggregateid: '7', payload: '{}' }
+  const fields = Object.keys(row).map((name) => ({ name, schema: { type: 'string' } as const }))
+  const envelope: Schema = {
+    type: 'struct',
+    name: 't.Envelope',
+    fields: [{ name: 'after', schema: { type: 'struct', fields } }],
+  }
+  const read = { topic: 't', value: { op: 'r', after: row }, valueSchema: envelope }
+  expect(route(read)).toMatchObject({ topic: 'outbox.event.order' })
+  expect(route({ ...read, headers: [{ key: REPEATED, value: true }] })).toBeNull()
 })
 
 const discounted: Schema = {
