@@ -4,6 +4,7 @@ import { Producer } from '../../client/producer/producer.ts'
 import { producerOptionsOf } from '../../client/producer/options.ts'
 import type { Header } from '../../client/producer/record.ts'
 import type { SinkSettings } from '../config/connector-keys.ts'
+import { Inexact } from '../convert/inexact.ts'
 import { ensureTopic } from '../store/ensure-topic.ts'
 import { messageOf, traceOf } from './order.ts'
 import type { Stage } from './pipeline.ts'
@@ -38,7 +39,8 @@ export class DeadLetters {
       name,
       partitions: 1,
       replicationFactor: this.#settings['errors.deadletterqueue.topic.replication.factor'],
-      configs: { 'max.message.bytes': String(MAX_LETTER_BYTES) },
+      // Once the sink's topic has expired, a letter is the only copy of its record.
+      configs: { 'max.message.bytes': String(MAX_LETTER_BYTES), 'retention.ms': '-1' },
     })
     const options = {
       maxRequestBytes: MAX_LETTER_BYTES,
@@ -53,6 +55,7 @@ export class DeadLetters {
     const { link, health } = this.#parts
     const reason = messageOf(cause).slice(0, MAX_REASON_CHARS)
     const message = `The record in topic ${record.topic}, partition ${record.partition}, offset ${record.offset} fails in ${stage.title}: ${sentence(reason)}`
+    if (cause instanceof Inexact) throw new Inexact(message)
     if (!this.isTolerant)
       throw new Error(
         `${message} To put such records aside, set errors.tolerance=all and errors.deadletterqueue.topic.name.`,

@@ -12,6 +12,7 @@ import { CommitFailedError, type PartitionOffset } from '../../client/consumer/g
 import { cooperativeStickyAssignor } from '../../client/consumer/group/assignors.ts'
 import { errorCode } from '../../common/protocol/errors.ts'
 import { SINK_TABLE, type SinkSettings } from '../config/connector-keys.ts'
+import { Inexact } from '../convert/inexact.ts'
 import { REFILL_COPY } from '../plugin/advice.ts'
 import type { SinkRecord, TopicPartition } from '../plugin/data.ts'
 import type { Sink, SinkWriter, StoredOffset } from '../plugin/plugins.ts'
@@ -357,7 +358,7 @@ class SinkTask {
         const record = pipeline.fromKafka(consumed)
         if (record !== null) records.push(record)
       } catch (error) {
-        if (!this.#letters.isTolerant) {
+        if (!this.#letters.isTolerant || error instanceof Inexact) {
           // The task stops exactly at the bad record, so that its restarts repeat nothing.
           await deliver()
           this.#markSafe(

@@ -13,6 +13,7 @@ import { Entry, type ProducerRecord } from '../../client/producer/record.ts'
 import type { KafkaError } from '../../common/protocol/errors.ts'
 import { SerialQueue } from '../../common/runtime/queue.ts'
 import { SOURCE_TABLE, type SourceSettings } from '../config/connector-keys.ts'
+import { Inexact } from '../convert/inexact.ts'
 import { jsonText } from '../convert/json-text.ts'
 import type { ConnectRecord, Flat, Position, SourceRecord } from '../plugin/data.ts'
 import type { Source, SourceItem } from '../plugin/plugins.ts'
@@ -204,10 +205,9 @@ class SourceTask {
   }
 
   #rejectInStage(item: SourceRecord, error: unknown): null {
-    return this.#reject(
-      `${placeOf(item)} fails in ${this.#parts.pipeline.stage.title}: ${messageOf(error)}`,
-      error,
-    )
+    const message = `${placeOf(item)} fails in ${this.#parts.pipeline.stage.title}: ${messageOf(error)}`
+    if (error instanceof Inexact) throw new Inexact(message)
+    return this.#reject(message, error)
   }
 
   #fits(item: SourceRecord, record: Encoded, maxBytes: number): boolean {

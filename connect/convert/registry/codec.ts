@@ -20,6 +20,7 @@ import {
 import { type Part, placed, subjectOf, writerOf } from '../../../schemas/serdes/writer.ts'
 import type { Data, Schema, Value } from '../../plugin/data.ts'
 import type { Codec, ConverterContext } from '../../plugin/plugins.ts'
+import { Inexact } from '../inexact.ts'
 import { wrongFormat } from '../wrong-format.ts'
 import type { CommonOptions } from './converters.ts'
 import type { Mapping, Warn } from './mapping.ts'
@@ -44,7 +45,7 @@ export class RegistryCodec implements Codec {
   readonly #options: CommonOptions
   readonly #part: Part
   readonly #context: ConverterContext
-  readonly #load: (warn: Warn) => Promise<Mapping>
+  readonly #load: (lose: Warn, warn: Warn) => Promise<Mapping>
   /** Each schema has a writer for each topic. */
   readonly #writers = new WeakMap<object, Map<string, Write>>()
   /** The key is the topic with the schema's text. A source that makes a new schema object for each record must not call the registry each time. */
@@ -55,7 +56,7 @@ export class RegistryCodec implements Codec {
     options: CommonOptions,
     part: Part,
     context: ConverterContext,
-    load: (warn: Warn) => Promise<Mapping>,
+    load: (lose: Warn, warn: Warn) => Promise<Mapping>,
   ) {
     this.#options = options
     this.#part = part
@@ -131,7 +132,12 @@ export class RegistryCodec implements Codec {
   async #start(): Promise<Parts> {
     const title = `${this.#part}.converter`
     const { warn } = new Warnings((text) => this.#context.flag(`${title} ${text}`, `${title}: ${text}`))
-    const mapping = await this.#load(warn)
+    const refuse = (text: string): never => {
+      throw new Inexact(
+        `The conversion would lose data: ${text} To accept that, set ${title}.allow.lossy.conversions=true beside ${title}.`,
+      )
+    }
+    const mapping = await this.#load(this.#options['allow.lossy.conversions'] ? warn : refuse, warn)
     const registry = await (await import('./connection.ts')).registryOf(this.#context, this.#part)
     const readers = new WriterSchemas(registry, (stored, id) => {
       if (stored.type === mapping.type) return mapping.readerOf(stored)

@@ -52,6 +52,10 @@ const COMMON = {
     default: true,
     doc: "With `false`, an optional field's default takes the place of null, as in Java.",
   }),
+  'allow.lossy.conversions': setting.boolean({
+    default: false,
+    doc: 'The task warns and goes on if a conversion loses a part of a record (only in brokerkit).',
+  }),
 }
 
 const SCRUB = {
@@ -146,7 +150,7 @@ const REFUSED = {
 function converterOf<S extends Settings & typeof COMMON>(
   name: string,
   settings: S,
-  load: (options: ValuesOf<S>, warn: Warn) => Promise<Mapping>,
+  load: (options: ValuesOf<S>, lose: Warn, warn: Warn) => Promise<Mapping>,
 ): Converter {
   return defineConverter({
     name,
@@ -159,7 +163,9 @@ function converterOf<S extends Settings & typeof COMMON>(
         throw new ConfigError(
           `${name} is only for the keys and values of a task. Choose another ${part}.converter.`,
         )
-      return new RegistryCodec(options as CommonOptions, part, context, (warn) => load(options, warn))
+      return new RegistryCodec(options as CommonOptions, part, context, (lose, warn) =>
+        load(options, lose, warn),
+      )
     },
   })
 }
@@ -168,10 +174,10 @@ export const REGISTRY_CONVERTERS: readonly Converter[] = [
   converterOf('io.confluent.connect.avro.AvroConverter', AVRO, async (options) =>
     (await import('./avro.ts')).avroMapping(options),
   ),
-  converterOf('io.confluent.connect.protobuf.ProtobufConverter', PROTOBUF, async (options, warn) =>
-    (await import('./protobuf.ts')).protobufMapping(options, warn),
+  converterOf('io.confluent.connect.protobuf.ProtobufConverter', PROTOBUF, async (options, lose, warn) =>
+    (await import('./protobuf.ts')).protobufMapping(options, lose, warn),
   ),
-  converterOf('io.confluent.connect.json.JsonSchemaConverter', JSON_SCHEMA, async (options, warn) =>
-    (await import('./json.ts')).jsonMapping(options, warn),
+  converterOf('io.confluent.connect.json.JsonSchemaConverter', JSON_SCHEMA, async (options, lose) =>
+    (await import('./json.ts')).jsonMapping(options, lose),
   ),
 ]

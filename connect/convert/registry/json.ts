@@ -31,7 +31,7 @@ const DEEP = { maxDepth: 1001 }
 const schemaOf = (stored: Stored): Schema | undefined =>
   unlessSchemaless(() => connectSchemaOf(parseExactly(stored.print())))
 
-export function jsonMapping(options: JsonOptions, warn: Warn): Mapping {
+export function jsonMapping(options: JsonOptions, lose: Warn): Mapping {
   const usesDefaults = !options['ignore.default.for.nullables']
   const write = jsonWriter({ decimals: options['decimal.format'], usesDefaults, namesEntries: true })
   const isStrict = options['json.fail.invalid.schema']
@@ -65,14 +65,14 @@ export function jsonMapping(options: JsonOptions, warn: Warn): Mapping {
           ? pathWhere(valueOf(parseExactly(text, DEEP)) as Value, schema, isRounded)
           : undefined
         if (rounded !== undefined)
-          warn(
+          lose(
             `${placeOf(rounded)} had a number with more digits than a float64 holds. The sink gets it rounded. Declare it as an integer or as Connect's Decimal.`,
           )
         if (read === undefined) return { value: json }
         const value = read(json, hasDecimals ? digitsOf(text) : null)
         const path = pathWhere(json, schema, hasExtra)
         if (path !== undefined)
-          warn(
+          lose(
             `${placeOf(path)} had members that its schema does not list. The sink does not get them. Add them to the schema.`,
           )
         return { value, schema }

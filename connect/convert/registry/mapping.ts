@@ -6,7 +6,7 @@ import { jsonText } from '../json-text.ts'
 import { schemaText } from '../json-schema.ts'
 import { isTimeCount, mismatch, TIME_UNITS_MS } from '../values.ts'
 
-/** Shows a warning in the task's status: the format or Connect cannot hold a part of the data. */
+/** `warn` shows a text in the task's status. `lose` says that the format or Connect cannot hold a part of the data, and may throw. */
 export type Warn = (text: string) => void
 
 /** `Stored` is a schema of the registry, and `Schema` is Connect's. */

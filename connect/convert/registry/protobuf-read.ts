@@ -52,7 +52,7 @@ export function protobufReading(
   root: Message,
   meta: DescExtension | undefined,
   options: ProtobufOptions,
-  warn: Warn,
+  lose: Warn,
 ): Reading {
   const walk = new Walk()
 
@@ -83,7 +83,7 @@ export function protobufReading(
     if (message === undefined) reading = scalarReading(item, params, path)
     else if (isWrapper(message.typeName) && options['wrapper.for.nullables'])
       reading = wrapperReading(message, params, path)
-    else reading = logicalReading(message, params, path, warn) ?? messageReading(message, path, depth + 1)
+    else reading = logicalReading(message, params, path, lose) ?? messageReading(message, path, depth + 1)
     return { schema: annotated(reading.schema, params), read: reading.read }
   }
 
@@ -159,7 +159,7 @@ export function protobufReading(
     return {
       schema,
       read(fields: Decoded) {
-        if (UNKNOWN in fields) warn(loss)
+        if (UNKNOWN in fields) lose(loss)
         return read(fields as never)
       },
     }
@@ -212,7 +212,7 @@ function logicalReading(
   { typeName }: Message,
   params: Params,
   path: string,
-  warn: Warn,
+  lose: Warn,
 ): Reading | undefined {
   const is = (name: string) => LOGICAL_MESSAGES.get(name)![0] === typeName
   if (is(LOGICAL.decimal)) return decimalReading(params, path)
@@ -226,7 +226,7 @@ function logicalReading(
         const date = new Date(new Date(0).setUTCFullYear(year, month - 1, day))
         return dateOf(date.getUTCMonth() === month - 1 ? date.getTime() / DAY_MS : NaN, schema, path)
       }
-      if (nanos % 1e6 !== 0) warn(loss)
+      if (nanos % 1e6 !== 0) lose(loss)
       return dateOf(
         (3600 * hours + 60 * minutes + Number(seconds)) * 1000 + Math.floor(nanos / 1e6),
         schema,

@@ -26,7 +26,7 @@ export function protobufWriter(
   root: Schema,
   rootMessage: Message,
   options: ProtobufOptions,
-  warn: Warn,
+  lose: Warn,
 ): Write {
   const nulls = (schema: Schema, path: string, write: Write) =>
     withNulls(schema, options['ignore.default.for.nullables'], path, write)
@@ -81,11 +81,11 @@ export function protobufWriter(
         if (slot === undefined) throw lacksField(path, name)
         const write = nulls(schema, place, slotWriter(schema, slot, place))
         const loss = `${placeOf(place)} was null in a record. Its type in Protobuf has no null, so readers get ${slot.shape === 'single' ? 'zero or an empty value' : 'no items'}.`
-        const losesNull = slot.isImplicit || slot.shape !== 'single'
+        const losesNull = (slot.isImplicit && options['optional.for.nullables']) || slot.shape !== 'single'
         return (value, target) => {
           const written = write(value)
           if (written !== null) setField(target, slot.name, written as Value)
-          else if (losesNull) warn(loss)
+          else if (losesNull) lose(loss)
         }
       },
     )

@@ -11,7 +11,7 @@ import { protobufReading } from './protobuf-read.ts'
 import { protobufTextOf } from './protobuf-schema.ts'
 import { protobufWriter } from './protobuf-write.ts'
 
-export function protobufMapping(options: ProtobufOptions, warn: Warn): Mapping {
+export function protobufMapping(options: ProtobufOptions, lose: Warn, warn?: Warn): Mapping {
   return {
     type: 'PROTOBUF',
     textOf: (schema) => protobufTextOf(schema, options),
@@ -20,7 +20,7 @@ export function protobufMapping(options: ProtobufOptions, warn: Warn): Mapping {
     writerOf(stored, schema) {
       const codec = stored.codec() as ProtobufCodec
       if (codec.message === undefined) throw new Error("The registry's schema has no message.")
-      const write = schema === undefined ? same : protobufWriter(schema, codec.message, options, warn)
+      const write = schema === undefined ? same : protobufWriter(schema, codec.message, options, lose)
       return (value) => codec.encode(write(value), HEADER_BYTES)
     },
     readerOf(stored) {
@@ -32,7 +32,7 @@ export function protobufMapping(options: ProtobufOptions, warn: Warn): Mapping {
         if (!readings.has(message))
           readings.set(
             message,
-            unlessSchemaless(() => protobufReading(message, meta, options, warn)),
+            unlessSchemaless(() => protobufReading(message, meta, options, lose)),
           )
         const reading = readings.get(message)
         if (reading === undefined) return { value: codec.decode(bytes, HEADER_BYTES) as Value }

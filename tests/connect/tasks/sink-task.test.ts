@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 
 import { writeAborted } from '../../support/aborted-records.ts'
+import { describeConfigs } from '../../../client/admin/configs.ts'
 import { deleteRecords, listGroupOffsets } from '../../../client/api.ts'
 import { defineSink, type SinkWriter, type Value } from '../../../connect/api.ts'
 import type { Properties } from '../../../connect/plugin/settings.ts'
@@ -83,6 +84,8 @@ test('each bad record becomes a dead letter with its bytes and its origin, and o
   expect(letters.map(({ value }) => value)).toEqual(
     [...bad, inEnvelope('"refused"')].map((value) => Buffer.from(value)),
   )
+  const [described] = await describeConfigs(scene.cluster, [{ type: 'topic', name: 'letters' }])
+  expect(described!.entries.find(({ name }) => name === 'retention.ms')!.value).toBe('-1')
   const origins = letters.map(({ headers }) =>
     headers
       .filter(({ key }) => /errors\.(topic|partition|offset|stage)$/.test(key))

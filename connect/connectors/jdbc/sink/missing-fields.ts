@@ -4,11 +4,10 @@ import type { Database } from '../database/database.ts'
 import type { SETTINGS } from './settings.ts'
 import { type Change, MAX_CONDITIONS } from './statements.ts'
 
-/** While `missing.fields` is unset, warns once for each table in which an omitted field has kept a value. */
+/** While `missing.fields` is unset, fails the task before an omitted field keeps a value. */
 export class MissingFields {
   readonly #database: Database
   readonly #context: SinkContext<typeof SETTINGS>
-  readonly #warnedTables = new Set<string>()
   /** As `table.column`. */
   readonly #writtenColumns = new Set<string>()
   readonly #loggedColumns = new Set<string>()
@@ -21,9 +20,9 @@ export class MissingFields {
   /** Runs before the changes, which have one shape, are written. */
   async check(changes: readonly Change[]): Promise<void> {
     const { table, keys, others, omitted } = changes[0]!.shape
-    if (omitted === undefined || this.#warnedTables.has(table)) return
+    if (omitted === undefined) return
     for (const name of others) this.#writtenColumns.add(`${table}.${name}`)
-    // A column such as created_at has its value from the database. That is worth a line in the log, but no alert.
+    // A column such as created_at has its value from the database. That is worth a line in the log, but no stop.
     const mayBeDefault = new Set(
       omitted
         .flatMap(({ name, hasDefault }) => (hasDefault ? this.#database.quote(name) : []))
@@ -46,12 +45,9 @@ export class MissingFields {
       )
       const kept = columns.filter((_, index) => Number(counts![index]) > 0)
       const textOf = (names: string): string =>
-        `A record of ${changes[from]!.record.origin.topic} has no field for ${names}, so a row of ${table} has kept its former value. If records are partial updates, or the database fills that column, set missing.fields=keep. If each record is a whole row, as from Streams, set missing.fields=null and reset the connector's offsets. That writes all records again, and replaces such values with NULL.`
+        `A record of ${changes[from]!.record.origin.topic} has no field for ${names}, but its row of ${table} has a value there. If records are partial updates, or the database fills that column, set missing.fields=keep. If each record is a whole row, as from Streams, set missing.fields=null.`
       const stale = kept.filter((name) => !mayBeDefault.has(name))
-      if (stale.length > 0) {
-        this.#warnedTables.add(table)
-        return this.#context.reportLoss(`missing fields ${table}`, textOf(stale.join(', ')))
-      }
+      if (stale.length > 0) throw new Error(textOf(stale.join(', ')))
       for (const name of kept.filter((one) => !this.#loggedColumns.has(`${table}.${one}`))) {
         this.#loggedColumns.add(`${table}.${name}`)
         this.#context.log.warn(textOf(name))

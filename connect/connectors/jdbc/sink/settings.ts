@@ -49,7 +49,7 @@ export const SETTINGS = {
   }),
   'missing.fields': setting.choice(['keep', 'null'], {
     optional: true,
-    doc: 'What an upsert or update does with a column that a record without a schema omits; unset, it keeps the value and warns (only in brokerkit).',
+    doc: 'What an upsert or update does with a column that a record without a schema omits; unset, it fails if that column has a value (only in brokerkit).',
   }),
   'string.output.value.column.name': setting.text({
     default: 'record_value',
@@ -91,7 +91,7 @@ export const SETTINGS = {
   'batch.size': setting.integer({ default: 3000, doc: 'The maximum number of rows in one statement.' }),
   'exactly.once': setting.boolean({
     optional: true,
-    doc: 'Stores the offsets in the database, in one transaction with the rows; unset, the sink does so for inserts (only in brokerkit).',
+    doc: 'Stores the offsets in the database, in one transaction with the rows; unset, the sink does so for inserts, and with both `auto.create` and `delete.enabled` (only in brokerkit).',
   }),
   'exactly.once.table': setting.text({
     default: OFFSETS_TABLE,
@@ -105,8 +105,8 @@ export type SinkSettings = ValuesOf<typeof SETTINGS>
 export const isCopy = (settings: SinkSettings): boolean =>
   settings['auto.create'] && settings['delete.enabled']
 
-/** An upsert or update that is repeated changes nothing. */
+/** An upsert or update that is repeated changes nothing. But a copy must notice a database that was restored or replaced. */
 export const isExactlyOnce = (settings: SinkSettings): boolean =>
-  settings['exactly.once'] ?? ['insert', 'multi'].includes(settings['insert.mode'])
+  settings['exactly.once'] ?? (['insert', 'multi'].includes(settings['insert.mode']) || isCopy(settings))
 
 export const AT_LEAST_ONCE = 'To accept repeated rows after a crash instead, set exactly.once=false.'

@@ -66,10 +66,10 @@ export class StoredOffsets {
       await this.#set('update', claimed, { owner: [this.#owner, timestamp, mark].join(' ') })
       const isNewTopic = Boolean(storedId && topicId && storedId !== topicId)
       if (isNewTopic) this.#warnOfNewTopic(topic)
-      if (!former && groupOffset)
+      if (!former && groupOffset && !hasForeignCommit)
         this.#context.reportLoss(
           this.#table,
-          `The sink has read ${topic} before, but ${this.#table} has no offset for it. That is harmless if you have just turned exactly.once on. If the database is new or was emptied, it lacks the earlier rows. Then let the source read all tables again (POST /connectors/SOURCE/snapshot?table=*).`,
+          `The sink has read ${topic} before, but ${this.#table} has no offset for it. If the database is new or was emptied, it lacks the earlier rows. Then let the source read all tables again (POST /connectors/SOURCE/snapshot?table=*).`,
         )
       const next = isNewTopic || (hasForeignCommit && mark === MARKED) ? null : (offset ?? null)
       await this.#set('update', claimed, { topic_id: topicId ?? storedId ?? null, next_offset: next })

@@ -1,5 +1,6 @@
 /** Turns columns into the schemas of Confluent's connector, and rows into their values. */
 import { decimalSchema } from '../../../convert/decimal.ts'
+import { Inexact } from '../../../convert/inexact.ts'
 import { type Fields, LOGICAL, type Schema, type Value } from '../../../plugin/data.ts'
 import type { Column, Row } from '../database/dialect.ts'
 import { millisOf, restOf, type TimeZone, UTC } from '../database/time-zone.ts'
@@ -27,11 +28,6 @@ const ENDS_OF_TIME = new Map([
   ['infinity', '9999-12-31'],
   ['-infinity', '0001-01-01'],
 ])
-
-/** The row is good, and its field could hold only a similar value. So `errors.tolerance` must not skip it. */
-export class Inexact extends Error {
-  readonly isLasting = true
-}
 
 export function rowFormat(
   table: string | undefined,

@@ -1,13 +1,14 @@
 /** Reads one table or query, poll after poll. */
 import { isDeepStrictEqual } from 'node:util'
 
+import { Inexact } from '../../../convert/inexact.ts'
 import type { Position, SourceRecord } from '../../../plugin/data.ts'
 import type { SourceContext, SourceItem } from '../../../plugin/plugins.ts'
 import type { Database } from '../database/database.ts'
 import type { Column, OpenTransaction, Row } from '../database/dialect.ts'
 import { millisOf } from '../database/time-zone.ts'
 import { offsetText, serverSeconds, sessionZone } from '../server-zone.ts'
-import { Inexact, type RowFormat, rowFormat } from './fields.ts'
+import { type RowFormat, rowFormat } from './fields.ts'
 import { Horizon } from './horizon.ts'
 import type { Input } from './inputs.ts'
 import { type Place, RowOrder } from './row-order.ts'

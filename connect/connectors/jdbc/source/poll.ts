@@ -66,10 +66,12 @@ function transactionWatch(
     if (!isOn) return []
     const all = await database.call('list the open transactions', (session) => session.openTransactions())
     if (all === undefined) {
+      if (settings.mode === 'incrementing' || settings['timestamp.delay.interval.ms'] === 0)
+        throw new Error(
+          `The database hides its open transactions, so rows of a slow transaction could be missed. To risk that, set wait.for.transactions=false. Otherwise run: GRANT PROCESS ON *.* TO ${database.quote(database.user)}`,
+        )
+      // The user has chosen a delay against slow transactions.
       isOn = false
-      log.warn(
-        "The database hides its open transactions, so rows of a slow transaction can be missed. Run GRANT PROCESS ON *.* for the connector's user, and restart the task.",
-      )
       return []
     }
     // An id is taken at the write. A timestamp may be that of the transaction's start.

@@ -3,7 +3,7 @@ import { testAuthority } from '../../../support/certificates.ts'
 import { startMariadb } from '../../../support/mariadb.ts'
 import { describeWith } from '../../../support/requires.ts'
 import { connectionCases } from './connection-cases.ts'
-import { recordsOf, Scene, TOLERANT } from './scene.ts'
+import { recordsOf, Scene, settingsIn, TOLERANT } from './scene.ts'
 import { sinkCases } from './sink-cases.ts'
 import { sourceCases } from './source-cases.ts'
 import { typeCases } from './type-cases.ts'
@@ -29,11 +29,16 @@ await describeWith(mariadb, 'JDBC with MariaDB', (programs) => {
     ['DATETIME', "'0000-00-00'", 'Timestamp', null],
   ])
 
-  test('a source without the right PROCESS reads, and says what it risks', async () => {
+  test('a source without the right PROCESS stops, and reads after either advice', async () => {
     await scene.sql('CREATE TABLE blind (id SERIAL); INSERT INTO blind VALUES (1)')
-    const source = scene.source(await scene.reader('blind'))
-    expect(await source.ids(1)).toEqual([1])
-    expect(source.context.lines.filter((line) => line.includes('GRANT PROCESS'))).toHaveLength(1)
+    const keys = await scene.reader('blind')
+    const message = await scene
+      .source(keys)
+      .ids(1)
+      .then(String, (error: Error) => error.message)
+    expect(await scene.source({ ...keys, ...settingsIn(message) }).ids(1)).toEqual([1])
+    await scene.sql(/GRANT PROCESS.*/.exec(message)![0])
+    expect(await scene.source(keys).ids(1)).toEqual([1])
   })
 
   test("a TIMESTAMP follows the URL's zone, and a zone that does not fit causes a warning", async () => {

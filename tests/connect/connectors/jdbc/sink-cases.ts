@@ -115,27 +115,23 @@ export function sinkCases(scene: Scene): void {
     ).toEqual(times.map(() => '2024-07-01 12:00:00,{"a":[1]},usual,4'))
   })
 
-  test.each([
-    ['null', '1,2,', []],
-    ['keep', '1,2,tea', []],
-    ['unset', '1,2,tea', [expect.stringMatching(/no field for .name., .* missing.fields=null/)]],
-  ])('an upsert without a field follows missing.fields=%s', async (mode, row, warnings) => {
-    const table = `missing_${mode}`
+  test('an upsert without a field stops where that matters, and follows either advice', async () => {
     await scene.sql(
-      `CREATE TABLE ${table} (id INT PRIMARY KEY, n INT, name TEXT, unused TEXT, made INT DEFAULT 7)`,
+      'CREATE TABLE partial (id INT PRIMARY KEY, n INT, name TEXT, unused TEXT, made INT DEFAULT 7)',
     )
-    const sink = await scene.sink({ ...BY_KEY, ...(mode !== 'unset' && { 'missing.fields': mode }) })
-    await sink.write(recordsOf(table, [{ n: 0 }, { n: 1, name: 'tea' }], { key: 1 }))
-    expect(sink.context.flags.size).toBe(0)
-    await sink.write(recordsOf(table, [{ n: 2 }], { key: 1 }))
-    expect(await scene.sql(`SELECT id, n, name FROM ${table}`)).toEqual([row])
-    expect([...sink.context.flags.values()]).toEqual(warnings)
-    expect(sink.context.lines.filter((line) => /no field for .made/.test(line))).toHaveLength(warnings.length)
-    for (const warning of sink.context.flags.values()) {
-      const again = await scene.sink({ ...BY_KEY, ...settingsIn(warning) })
-      await again.write(recordsOf(table, [{ n: 0 }, { n: 1, name: 'tea' }, { n: 2 }], { key: 1 }))
-      expect(await scene.sql(`SELECT id, n, name FROM ${table}`)).toEqual(['1,2,'])
+    const rows = (): Promise<string[]> => scene.sql('SELECT id, n, name FROM partial')
+    const sink = await scene.sink({ ...BY_KEY, ...TOLERANT })
+    await sink.write(recordsOf('partial', [{ n: 0 }, { n: 1, name: 'tea' }], { key: 1 }))
+    expect(sink.context.lines.filter((line) => /no field for .made/.test(line))).toHaveLength(1)
+    const nameless = recordsOf('partial', [{ n: 2 }], { key: 1 })
+    const message = await sink.write(nameless).then(String, (error: Error) => error.message)
+    expect(message).toMatch(/no field for .name., but/)
+    const results = [await rows()]
+    for (const advice of message.split('If each record')) {
+      await (await scene.sink({ ...BY_KEY, ...settingsIn(advice) })).write(nameless)
+      results.push(await rows())
     }
+    expect(results).toEqual([['1,1,tea'], ['1,2,tea'], ['1,2,']])
   })
 
   test('missing.fields=null leaves the columns outside of fields.whitelist alone', async () => {

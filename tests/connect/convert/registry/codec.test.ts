@@ -6,6 +6,7 @@ import { defineSink, defineSource, type SinkRecord, type SourceRecord } from '..
 import type { Schema } from '../../../../connect/plugin/data.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
 import { registryOf } from '../../../../connect/convert/registry/connection.ts'
+import { SchemaRegistry } from '../../../../schemas/serdes/registry-client.ts'
 import { startTestRegistry, type TestRegistry } from '../../../support/registry.ts'
 import { waitUntil } from '../../../support/wait-until.ts'
 import { recordsOf } from '../../support/records-of.ts'
@@ -77,8 +78,14 @@ async function start(topic: string, converter: string, records: readonly Omit<So
     says,
     source: (more: Properties = {}) =>
       rest.put(`to-${topic}`, { 'connector.class': 'List', ...keys, ...more }),
-    sink: () =>
-      rest.put(`from-${topic}`, { 'connector.class': 'Collect', topics: topic, ...keys, ...letters }),
+    sink: (more: Properties = {}) =>
+      rest.put(`from-${topic}`, {
+        'connector.class': 'Collect',
+        topics: topic,
+        ...keys,
+        ...letters,
+        ...more,
+      }),
     received: async (count: number) => {
       await waitUntil(() => seen.length >= count, `the sink has ${count} records`)
       return seen.map(({ key, value }) => [key, value])
@@ -215,6 +222,32 @@ test("a source may write with the latest version of its record's subject", async
   })
   await sink()
   expect(await received(1)).toEqual([[1, { id: 1, note: '-' }]])
+})
+
+test('a conversion that loses data stops source and sink, although they tolerate bad records, until it is allowed', async () => {
+  const allowed = { 'value.converter.allow.lossy.conversions': 'true' }
+  const tags: Schema = { type: 'array', items: { type: 'string' }, optional: true }
+  const valueSchema: Schema = { type: 'struct', name: 'Tagged', fields: [{ name: 'tags', schema: tags }] }
+  const written = await start('nulls', 'ProtobufConverter', [{ value: { tags: null }, valueSchema }])
+  await written.source()
+  await written.says('to-nulls', 'value.converter.allow.lossy.conversions=true')
+  await written.source(allowed)
+  await written.sink()
+  expect((await written.received(1))[0]![1]).toEqual({ tags: [] })
+
+  const schema = { type: 'object', properties: { a: { type: 'integer' } } }
+  const id = await new SchemaRegistry({ urls: registry.url }).register('extra-value', {
+    type: 'JSON',
+    text: JSON.stringify(schema),
+    references: [],
+  })
+  await scene.produce('extra', [Buffer.concat([Buffer.of(0, 0, 0, 0, id), Buffer.from('{"a":1,"b":2}')])])
+  const extra = { topics: 'extra', 'value.converter': 'JsonSchemaConverter' }
+  await written.sink(extra)
+  await written.says('from-nulls', 'would lose data')
+  await written.sink({ ...extra, ...allowed })
+  await written.says('from-nulls', 'had members')
+  expect((await written.received(2)).at(-1)![1]).toEqual({ a: 1 })
 })
 
 test("the task's login goes only to the worker's registry", async () => {
