@@ -17,7 +17,6 @@ import type { Metrics } from '../common/runtime/metrics.ts'
 import type { Security } from './security/security.ts'
 import type { DirectoryHealth, MeasuredSpace } from './storage/directory-health.ts'
 import type { LogManager } from './storage/directories/log-manager.ts'
-import type { ExpiredArrivals } from './storage/cleaner/expired-arrivals.ts'
 import type { Quotas } from './handlers/support/quotas.ts'
 import type { Refusals } from './handlers/support/refusals.ts'
 import { heapUse } from '../common/runtime/heap.ts'
@@ -49,14 +48,12 @@ export interface WatchedParts {
   readonly errors: RecentErrors
   readonly refusals: Refusals
   readonly quotas: Quotas
-  readonly expiredArrivals: ExpiredArrivals
 }
 
 export function symptomsOf({
   brokerId,
   refusals,
   quotas,
-  expiredArrivals,
   limits,
   errors,
   logs,
@@ -70,7 +67,6 @@ export function symptomsOf({
     refusals: [...refusals.lasting(), ...quotas.lastingPauses()],
     paused: refusals.paused(),
     recent: refusals.recent(),
-    expired: expiredArrivals.deleted(),
     damage: { repairs: reports.repairs(), unrepaired: reports.unrepaired() },
     removed: replicas.incomplete.reports(),
     heap: heapUse(),

@@ -12,6 +12,7 @@ import { setFlagsFromString } from 'node:v8'
 import { parsePropertyLines } from '../common/properties/properties-file.ts'
 import type { ObjectStore } from './bucket/object-store.ts'
 import { type Config, loadConfig } from './config/config.ts'
+import { prepareDefaultDirectory } from './config/default-log-directory.ts'
 import { type BrokerSettings, configOf } from './config/node-config.ts'
 import {
   divideNode,
@@ -233,6 +234,7 @@ export async function runBroker({
     const config = loadSettings()
     for (const warning of config.warnings) logger.warn({ warning }, 'setting ignored')
     refuseKafkaDirectories(config.logDirs)
+    if (config.hasDefaultLogDir) prepareDefaultDirectory(config.logDirs[0]!, logger)
     for (const directory of config.logDirs.filter((one) => readOrigin(one) === 'taken over'))
       logger.warn(
         { directory },

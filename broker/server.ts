@@ -79,7 +79,6 @@ import { type Files, nodeFiles } from './storage/files.ts'
 import { LogManager } from './storage/directories/log-manager.ts'
 import { newClusterOf, removeFormatMarks } from './storage/directories/formatting.ts'
 import { NotePositions, NOTES_TIMEOUT_MS } from './bucket/points/note-positions.ts'
-import { ExpiredArrivals } from './storage/cleaner/expired-arrivals.ts'
 import { Refusals } from './handlers/support/refusals.ts'
 import { StateLimits } from './config/state-limits.ts'
 import { RecentErrors } from '../common/runtime/recent-errors.ts'
@@ -144,7 +143,6 @@ export class BrokerServer {
   readonly #limits: StateLimits
   readonly #stalls: Stalls
   readonly #refusals: Refusals
-  readonly #expiredArrivals: ExpiredArrivals
   readonly #buffers = new BufferPool(MAX_UNUSED_BUFFER_BYTES)
   #security: Security | undefined
   #quotas: Quotas | undefined
@@ -172,7 +170,6 @@ export class BrokerServer {
       options.clock,
     )
     this.#refusals = new Refusals(options.clock)
-    this.#expiredArrivals = new ExpiredArrivals(options.clock)
     this.#limits = new StateLimits({ ...options, logger: this.#logger })
     this.#stalls = new Stalls({ ...options, logger: this.#logger })
     this.#memory = new RequestMemory(requestMemoryBytes(options.config), options.clock)
@@ -268,7 +265,6 @@ export class BrokerServer {
       clock,
       logger: this.#logger,
       logs: () => logs.logs(),
-      expiredArrivals: this.#expiredArrivals,
       isMoving: ({ topic, partition }) => logs.moves.future(topic, partition) !== undefined,
       metrics: this.metrics,
     })
@@ -545,7 +541,6 @@ export class BrokerServer {
       security,
       backup: () => this.#backup,
       fetchSessions: new FetchSessions({ config, clock, random }),
-      expiredArrivals: this.#expiredArrivals,
       traffic: new Traffic(() => metadata.image.topics),
       clients: new Clients(clock),
       logThreshold: this.#options.logger.threshold,
@@ -687,7 +682,6 @@ export class BrokerServer {
       connections: this.#connections,
       memory: this.#memory,
       refusals: this.#refusals,
-      expiredArrivals: this.#expiredArrivals,
       limits: this.#limits,
       errors: this.#errors,
     }

@@ -761,12 +761,6 @@ const ENTRIES = {
         'to see the quotas, use kafka-configs --describe with --entity-type users, and with --entity-type clients',
       ),
   },
-  'records-expired': {
-    severity: 'warning',
-    cause: "the producer's timestamps are older than retention.ms.",
-    why: 'the writes succeed, but consumers that do not read at once never get these records.',
-    fix: () => say("correct the producer's timestamps, or raise retention.ms"),
-  },
   'state-topic-deletes': {
     severity: 'warning',
     cause: 'the setting was changed, or a restore has lost it. The brokers create the topic with compact.',

@@ -9168,7 +9168,9 @@ var Fetch = defineApi({
         /** The leader epoch of the last of them. */
         missingEpoch: t.int32.versions("12+").default(-1).tagged(1002),
         /** Their files were certainly removed by hand. */
-        isLossProven: t.boolean.versions("12+").default(false).tagged(1003)
+        isLossProven: t.boolean.versions("12+").default(false).tagged(1003),
+        /** To a follower that catches up: when the newest record of these records' segment arrived. Retention counts from then. */
+        writtenMs: t.int64.versions("12+").default(-1).tagged(1004)
       })
     }),
     nodeEndpoints: t.array({

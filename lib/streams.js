@@ -150,6 +150,14 @@ var require_node_path = __commonJS({
   }
 });
 
+// builtin:node:process
+var require_node_process = __commonJS({
+  "builtin:node:process"(exports2, module2) {
+    init_node_20();
+    module2.exports = process.getBuiltinModule("node:process");
+  }
+});
+
 // builtin:node:v8
 var require_node_v8 = __commonJS({
   "builtin:node:v8"(exports2, module2) {
@@ -2195,12 +2203,12 @@ var ProcessorStep = class {
     this.#definitions = definitions;
     const started = start2(this.#userContext());
     this.#isStarting = false;
-    const { process: process2, close } = typeof started === "function" ? { process: started } : Object(started);
-    if (typeof process2 !== "function")
+    const { process: process3, close } = typeof started === "function" ? { process: started } : Object(started);
+    if (typeof process3 !== "function")
       throw new StreamsError(
         `The function of ${method}() must return the handler for records: ${method}((context) => (value, key) => { ... }).`
       );
-    this.#process = synchronous(method, process2, started);
+    this.#process = synchronous(method, process3, started);
     this.close = synchronous("close", close ?? (() => {
     }), started);
     const idle = definitions.find((definition) => "clock" in definition && !this.#timers.has(definition));
@@ -4526,9 +4534,9 @@ var import_node_fs = __toESM(require_node_fs(), 1);
 var import_node_util6 = __toESM(require_node_util(), 1);
 
 // common/runtime/certificate-files.ts
-function stateOfFile(path4) {
+function stateOfFile(path5) {
   try {
-    const { ino, size, ctimeMs } = (0, import_node_fs2.statSync)(path4);
+    const { ino, size, ctimeMs } = (0, import_node_fs2.statSync)(path5);
     return `${ino}:${size}:${ctimeMs}`;
   } catch {
     return "absent";
@@ -4666,9 +4674,9 @@ async function answer({ method, url, headers }, context, application) {
     return [401, { message: "Send the query.token in the header Authorization: Bearer TOKEN." }];
   if (!token && !isOwnName(askedName(headers)))
     return [403, { message: "Without a query.token, ask for localhost or 127.0.0.1." }];
-  const [path4, search] = url.split("?");
+  const [path5, search] = url.split("?");
   const parameters = new URLSearchParams(search);
-  const [, route, store = "", ...key] = method === "GET" ? path4.split("/").map(decodeURIComponent) : [];
+  const [, route, store = "", ...key] = method === "GET" ? path5.split("/").map(decodeURIComponent) : [];
   const question = {
     store,
     fromMs: timeOf(parameters, "from") ?? 0,
@@ -5216,9 +5224,21 @@ var Schemas = class {
 
 // streams/runtime/settings.ts
 init_node_20();
+var import_node_path2 = __toESM(require_node_path(), 1);
+var import_api7 = require("./client.js");
+
+// common/runtime/state-folder.ts
+init_node_20();
 var import_node_os2 = __toESM(require_node_os(), 1);
 var import_node_path = __toESM(require_node_path(), 1);
-var import_api7 = require("./client.js");
+var import_node_process = __toESM(require_node_process(), 1);
+function stateFolder(name, env = import_node_process.default.env) {
+  return import_node_path.default.join(
+    env["XDG_STATE_HOME"] || import_node_path.default.join(env["HOME"] || import_node_os2.default.homedir(), ".local/state"),
+    "brokerkit",
+    name
+  );
+}
 
 // streams/state/memory.ts
 init_node_20();
@@ -5310,7 +5330,7 @@ async function settingsOf2(config, topology) {
     commitIntervalMs,
     holdsUpdates: cacheBytes !== 0,
     memoryBytes: Math.max(MIN_MEMORY_BYTES, cacheBytes || DEFAULT_MEMORY_BYTES),
-    stateDir: import_node_path.default.resolve(own.text("state.dir") || defaultStateDir()),
+    stateDir: import_node_path2.default.resolve(own.text("state.dir") || stateFolder("streams")),
     cleanupDelayMs: own.integer("state.cleanup.delay.ms") ?? 6e5,
     standbys: own.integer("num.standby.replicas") ?? 0,
     acceptableLag: own.integer("acceptable.recovery.lag") ?? 1e4,
@@ -5408,12 +5428,6 @@ function producerOf(properties) {
     bufferBytes: Math.max(8 * MiB, options.maxRequestBytes ?? 0),
     ...options
   };
-}
-function defaultStateDir() {
-  return import_node_path.default.join(
-    process.env["XDG_STATE_HOME"] || import_node_path.default.join(import_node_os2.default.homedir(), ".local/state"),
-    "brokerkit/streams"
-  );
 }
 function unknownKey(name, known) {
   const dotted = name.replaceAll(/(?<=[a-z])(?=[A-Z])|[_-]/g, ".").toLowerCase();
@@ -5984,8 +5998,8 @@ var [COLUMNS, MANY_ROWS] = [5, 32];
 var WRITE_ONE = "REPLACE INTO $rows VALUES (?, ?, ?, ?, ?)";
 var WRITE_MANY = WRITE_ONE + ", (?, ?, ?, ?, ?)".repeat(MANY_ROWS - 1);
 var MAX_IDLE_LOG_BYTES = 16 * 1024 * 1024;
-function deleteStateFile(path4) {
-  for (const ending of ["-wal", ""]) (0, import_node_fs3.rmSync)(path4 + ending, { force: true });
+function deleteStateFile(path5) {
+  for (const ending of ["-wal", ""]) (0, import_node_fs3.rmSync)(path5 + ending, { force: true });
 }
 var StateFile = class {
   path;
@@ -5993,15 +6007,15 @@ var StateFile = class {
   #what;
   #database;
   /** `owner` is for messages, such as "task 1_0". */
-  constructor(path4, owner, stores) {
-    this.path = path4;
+  constructor(path5, owner, stores) {
+    this.path = path5;
     this.#what = `Store ${stores.map(({ name }) => name).join(" or ")} of ${owner}`;
-    const database = this.#database = this.#guarded(() => openDatabase(path4));
+    const database = this.#database = this.#guarded(() => openDatabase(path5));
     try {
       this.tables = this.#guarded(() => {
         this.#prepare();
         const health = {};
-        return stores.map((plan) => new Table(database, plan, `Store ${plan.name} of ${owner}`, path4, health));
+        return stores.map((plan) => new Table(database, plan, `Store ${plan.name} of ${owner}`, path5, health));
       });
     } catch (error) {
       database.close();
@@ -6054,11 +6068,11 @@ var Table = class {
   #id;
   #database;
   #statements = /* @__PURE__ */ new Map();
-  constructor(database, plan, what, path4, health) {
+  constructor(database, plan, what, path5, health) {
     this.#health = health;
     this.plan = plan;
     this.what = what;
-    this.#path = path4;
+    this.#path = path5;
     this.#database = database;
     this.#run(
       "INSERT OR IGNORE INTO stores VALUES (NULL, ?, ?, ?)",
@@ -6072,7 +6086,7 @@ var Table = class {
     try {
       this.position = { ...start(), ...JSON.parse(String(stored["position"])) };
     } catch (error) {
-      throw new DamagedStateError(what, path4, error);
+      throw new DamagedStateError(what, path5, error);
     }
     this.#run(
       "CREATE TABLE IF NOT EXISTS $rows (key BLOB PRIMARY KEY, value, timestamp INT, checksum INT, time INT) WITHOUT ROWID"
@@ -6773,9 +6787,9 @@ var TaskState = class {
   /** A task without stores has no file. */
   #file;
   /** `owner` is for messages, such as "task 1_0". */
-  constructor(path4, owner, plans, memory) {
+  constructor(path5, owner, plans, memory) {
     this.#memory = memory;
-    this.#file = plans.length === 0 ? void 0 : new StateFile(path4, owner, plans);
+    this.#file = plans.length === 0 ? void 0 : new StateFile(path5, owner, plans);
     this.stores = this.#file?.tables.map((table) => new RowStore(table, memory)) ?? [];
     if (this.#file !== void 0) memory.add(this);
   }
@@ -7731,8 +7745,8 @@ var SpoolRoom = class {
   #path;
   #freeBytes;
   #database;
-  constructor(path4, memoryBytes) {
-    this.#path = path4;
+  constructor(path5, memoryBytes) {
+    this.#path = path5;
     this.#freeBytes = memoryBytes;
   }
   keep(items, sizeBytes) {
@@ -9477,18 +9491,18 @@ var Worker = class {
 // streams/state/state-folder.ts
 init_node_20();
 var import_node_fs5 = __toESM(require_node_fs(), 1);
-var import_node_path3 = __toESM(require_node_path(), 1);
+var import_node_path4 = __toESM(require_node_path(), 1);
 
 // common/runtime/letter-case.ts
 init_node_20();
 var import_node_fs4 = __toESM(require_node_fs(), 1);
-var import_node_path2 = __toESM(require_node_path(), 1);
+var import_node_path3 = __toESM(require_node_path(), 1);
 function areTwins(name, other) {
   return name.length === other.length && name !== other && name.toLowerCase() === other.toLowerCase();
 }
 function twinOnDisk(file) {
   if (!(0, import_node_fs4.existsSync)(file)) return void 0;
-  const [name, names] = [import_node_path2.default.basename(file), (0, import_node_fs4.readdirSync)(import_node_path2.default.dirname(file))];
+  const [name, names] = [import_node_path3.default.basename(file), (0, import_node_fs4.readdirSync)(import_node_path3.default.dirname(file))];
   return names.includes(name) ? void 0 : names.find((other) => areTwins(name, other));
 }
 
@@ -9515,7 +9529,7 @@ var StateFolder = class {
   #lock;
   constructor(stateDir, applicationId) {
     loadSqlite();
-    const parent = import_node_path3.default.join(stateDir, applicationId);
+    const parent = import_node_path4.default.join(stateDir, applicationId);
     try {
       ;
       [this.path, this.#lock] = claim(apartFromTwin(parent));
@@ -9524,14 +9538,14 @@ var StateFolder = class {
     }
     try {
       this.formerNote = {
-        ...JSON.parse((0, import_node_fs5.readFileSync)(import_node_path3.default.join(this.path, "process.json"), "utf8"))
+        ...JSON.parse((0, import_node_fs5.readFileSync)(import_node_path4.default.join(this.path, "process.json"), "utf8"))
       };
     } catch {
       this.formerNote = {};
     }
   }
   fileOf(task) {
-    return import_node_path3.default.join(this.path, `${task}.sqlite`);
+    return import_node_path4.default.join(this.path, `${task}.sqlite`);
   }
   /** The tasks that have a file. */
   tasks() {
@@ -9544,7 +9558,7 @@ var StateFolder = class {
   }
   leaveNote(note) {
     try {
-      (0, import_node_fs5.writeFileSync)(import_node_path3.default.join(this.path, "process.json"), JSON.stringify(note));
+      (0, import_node_fs5.writeFileSync)(import_node_path4.default.join(this.path, "process.json"), JSON.stringify(note));
     } catch {
     }
   }
@@ -9558,9 +9572,9 @@ function apartFromTwin(folder) {
 }
 function claim(parent) {
   for (let number = 1; number <= MAX_PROCESSES; number++) {
-    const folder = import_node_path3.default.join(parent, `process-${number}`);
+    const folder = import_node_path4.default.join(parent, `process-${number}`);
     (0, import_node_fs5.mkdirSync)(folder, { recursive: true, mode: 448 });
-    const lock = lockOf(import_node_path3.default.join(folder, "lock"));
+    const lock = lockOf(import_node_path4.default.join(folder, "lock"));
     if (lock !== void 0) return [folder, lock];
   }
   throw new Error(`${MAX_PROCESSES} processes use it, or its file system does not support locks.`);

@@ -85,11 +85,11 @@ describe('docs/what-you-can-lose.md', () => {
       memory,
       trust: '',
     })
-    const rows = [...settings.matchAll(/^\| `(\S+)` +\| (\S+) +\| (\S+) +\|$/gm)]
+    const rows = [...settings.matchAll(/^\| `(\S+)` +\| (\S+) +\|$/gm)]
     expect(rows.length).toBeGreaterThan(0)
-    for (const [, key, ...values] of rows) {
+    for (const [, key, value] of rows) {
       const byDefault = defaultText(key!)?.replace(/^9223372036854775807$/, 'never')
-      expect([key, ...values]).toEqual([key, provisioned.get(key!) ?? byDefault, byDefault])
+      expect([key, value, value]).toEqual([key, provisioned.get(key!) ?? byDefault, byDefault])
     }
   })
 })

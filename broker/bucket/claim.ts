@@ -105,6 +105,7 @@ export class Claim {
       baseOffset,
       endOffset: reading.endOffset,
       maxTimestamp: reading.maxTimestamp,
+      writtenMs: reading.writtenMs,
       ...(aborted && { firstAborted: aborted.firstOffset }),
       ...(reading.lastBatch && { lastBatch: reading.lastBatch }),
       files: { '.log': [reading.sizeBytes, reading.crc32], ...Object.fromEntries(checks) },

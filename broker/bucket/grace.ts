@@ -2,7 +2,7 @@
 import type { Config } from '../config/config.ts'
 import type { TopicConfig } from '../config/topic-config.ts'
 import type { Edition, EndedEdition, Manifest, SetAside } from './manifest.ts'
-import { isInternalTopic } from '../metadata/topic-names.ts'
+import { isInternalTopic } from '../../common/protocol/internal-topics.ts'
 
 /** Each upload writes the whole manifest. So many segments make about 2 MB of it. */
 export const MAX_SET_ASIDE = 10_000

@@ -23,6 +23,8 @@ export interface BucketSegment {
   readonly endOffset: number
   /** -1 if no record has a timestamp. */
   readonly maxTimestamp: number
+  /** When the newest record arrived, at the latest. It is missing if a release before 0.7 stored the segment. */
+  readonly writtenMs?: number
   /** The lowest first offset in `.txnindex`. Both are absent if the segment has no marker that aborts records. */
   readonly firstAborted?: number
   /** The last batch that compaction has not changed. It is missing if the segment was shortened, or if release 0.3 stored it. */
@@ -266,7 +268,7 @@ export function decodeSettings(settings: unknown, what: string): Record<string, 
 }
 
 function decodeSegment(fields: Fields): BucketSegment {
-  const { baseOffset, endOffset, maxTimestamp, firstAborted, lastBatch, compactedBy } = fields
+  const { baseOffset, endOffset, maxTimestamp, writtenMs, firstAborted, lastBatch, compactedBy } = fields
   const [lastOffset, crc] = array(lastBatch ?? [], 'lastBatch')
   const name = matching(fields['name'], SEGMENT_NAME, "a segment's name")
   const files = object(fields['files'], 'files')
@@ -283,6 +285,7 @@ function decodeSegment(fields: Fields): BucketSegment {
     baseOffset: count(baseOffset, 'baseOffset'),
     endOffset: count(endOffset, 'endOffset'),
     maxTimestamp,
+    ...(writtenMs !== undefined && { writtenMs: count(writtenMs, 'writtenMs') }),
     ...(firstAborted !== undefined && { firstAborted: count(firstAborted, 'firstAborted') }),
     ...(lastBatch !== undefined && { lastBatch: [count(lastOffset, 'lastBatch'), count(crc, 'lastBatch')] }),
     ...(compactedBy !== undefined && { compactedBy: count(compactedBy, 'compactedBy') }),

@@ -67,6 +67,7 @@ export class SegmentReading {
   crc32 = 0
   records = 0
   lastBatch: BatchMark | undefined
+  readonly writtenMs: number
   readonly epochs: EpochStart[] = []
   readonly #stretch: Stretch
   readonly #start: number
@@ -95,6 +96,7 @@ export class SegmentReading {
     this.#stretch = stretch
     this.#recordedOffset = segment.recordedOffsets()
     this.endOffset = from
+    this.writtenMs = Math.max(0, Math.floor(segment.writtenMs))
     this.fileOffset = Math.max(from, segment.baseOffset)
     const part = log?.isUsable ? seek(log, from) : undefined
     this.#start = part?.segment === segment ? part.start.position : segment.positionOf(from)

@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { BROKER_KEYS, type BrokerKey, type BrokerValue } from './broker-keys.ts'
 import { ConfigError } from '../../common/properties/config-error.ts'
 import { resolveReferences } from '../../common/properties/config-providers.ts'
+import { defaultLogDirectory } from './default-log-directory.ts'
 import { type DynamicSettings, parseDynamic } from './dynamic-settings.ts'
 import { whyIgnored } from './ignored-key.ts'
 import { type ConfigValue, InvalidValueError, type KeyRow, parseNewValue, rounded } from './key-row.ts'
@@ -61,6 +62,7 @@ export class Config {
   readonly metricsAddress: MetricsAddress | undefined
   /** The log directories, at least one. */
   readonly logDirs: readonly string[]
+  readonly hasDefaultLogDir: boolean
   /** Messages for operators about keys that have no effect. */
   readonly warnings: readonly string[]
   /** The entries of server.properties whose keys this broker does not have. */
@@ -98,8 +100,9 @@ export class Config {
     this.formerListenerNames = resolved.formerNames
     const metricsListener = this.get('metrics.listener')
     this.metricsAddress = metricsListener === null ? undefined : parseMetricsAddress(metricsListener)
-    const dirs = this.get('log.dirs') ?? []
-    this.logDirs = dirs.length > 0 ? dirs : this.get('log.dir')
+    const named = [this.get('log.dirs'), this.get('log.dir')].find((list) => list?.length)
+    this.logDirs = named ?? [defaultLogDirectory()]
+    this.hasDefaultLogDir = !named
   }
 
   /** The present value. Settings of this broker or of the cluster override server.properties. */

@@ -88,7 +88,7 @@ export const TOPIC_KEYS = {
   },
   'delete.retention.ms': {
     type: 'long',
-    default: 86_400_000,
+    default: 604_800_000,
     min: 0,
     broker: [{ key: 'log.cleaner.delete.retention.ms' }],
     doc: 'How long a compacted topic keeps the tombstone of a deleted key, in milliseconds.',
@@ -197,10 +197,10 @@ export const TOPIC_KEYS = {
   },
   'min.insync.replicas': {
     type: 'int',
-    default: 1,
+    default: 2,
     min: 1,
     broker: [{ key: 'min.insync.replicas' }],
-    doc: 'Minimum number of in-sync replicas that a partition needs to accept records with acks=all.',
+    doc: 'Minimum number of in-sync replicas that a partition needs to accept records with acks=all. A partition with fewer replicas needs all of them.',
   },
   'retention.bytes': {
     type: 'long',

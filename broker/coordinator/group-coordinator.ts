@@ -31,6 +31,8 @@ import type { StateLimits } from '../config/state-limits.ts'
 export const OFFSETS_TOPIC = '__consumer_offsets'
 
 const MINUTE_MS = 60_000
+const DAY_MS = 24 * 60 * MINUTE_MS
+const WEEK_MS = 7 * DAY_MS
 
 /** The member that commits, and its generation. */
 type CommittingMember = Pick<CommitMessage, 'memberId' | 'instanceId' | 'generationId'> & {
@@ -259,14 +261,42 @@ export class GroupCoordinator {
     return this.#shards.owner(this.partitionOf(groupId))
   }
 
-  /** Removes expired offsets. If that fails, the next run tries again. */
+  /**
+   * A group without its offsets skips or repeats records. So by default they expire only to make room for new groups, the oldest first.
+   */
   async #expire(): Promise<void> {
-    const retentionMs = this.#options.config.get('offsets.retention.minutes') * MINUTE_MS
-    for (const shard of this.#shards.owners()) {
-      await shard.expire(retentionMs, this.#options.clock.timeOfDay().surelyMs).catch((error: unknown) => {
-        this.#logger.warn({ err: error }, 'expired offsets could not be removed')
-      })
+    const minutes = this.#options.config.get('offsets.retention.minutes')
+    if (minutes !== null) return void (await this.#expireAfter(minutes * MINUTE_MS))
+    let oldestMs = await this.#expireAfter(Infinity)
+    while (oldestMs >= WEEK_MS && this.#isHalfFull()) {
+      const retentionMs = Math.max(WEEK_MS, 0.9 * oldestMs)
+      this.#logger.warn(
+        { unusedForDays: Math.floor(retentionMs / DAY_MS) },
+        'groups fill half of their share of the heap, so the oldest unused offsets expire; make consumers reuse their group ids, or delete unused groups',
+      )
+      oldestMs = await this.#expireAfter(retentionMs)
     }
+  }
+
+  /** Resolves with the time for which the oldest remaining offset has been unused. If a shard fails, the next run tries again. */
+  async #expireAfter(retentionMs: number): Promise<number> {
+    let oldestMs = 0
+    for (const shard of this.#shards.owners()) {
+      try {
+        oldestMs = Math.max(
+          oldestMs,
+          await shard.expire(retentionMs, this.#options.clock.timeOfDay().surelyMs),
+        )
+      } catch (error) {
+        this.#logger.warn({ err: error }, 'expired offsets could not be removed')
+      }
+    }
+    return oldestMs
+  }
+
+  #isHalfFull(): boolean {
+    const bytes = this.#shards.owners().reduce((sum, { use }) => sum + use.bytes, 0)
+    return bytes > (this.#options.limits?.limitBytes('groups') ?? Infinity) / 2
   }
 
   /** Tells consumer groups that topics were created, deleted or extended, so that they assign partitions again. */

@@ -6,7 +6,7 @@
  * or add them, which is transaction version 2 (KIP-890). Clients know PRODUCER_FENCED from v2 on.
  */
 import type { TopicPartition } from '../coordinator/transactions/requests.ts'
-import { isInternalTopic } from '../metadata/topic-names.ts'
+import { isInternalTopic } from '../../common/protocol/internal-topics.ts'
 import type { AddPartitionsToTxn } from '../../common/protocol/apis/add-partitions-to-txn.ts'
 import { errorCode, type ErrorName } from '../../common/protocol/errors.ts'
 import { lazyMap } from '../../common/protocol/lazy-list.ts'

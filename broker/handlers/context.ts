@@ -30,7 +30,6 @@ import type { RequestBudget } from './support/request-budget.ts'
 import type { Client, Clients } from './support/clients.ts'
 import type { Traffic } from './support/traffic.ts'
 import type { TopicCreator } from '../metadata/topic-creator.ts'
-import type { ExpiredArrivals } from '../storage/cleaner/expired-arrivals.ts'
 import type { Backup } from '../bucket/backup.ts'
 
 /** The parts of one broker, built by server.ts. */
@@ -56,7 +55,6 @@ export interface BrokerParts {
   readonly fetchSessions: FetchSessions
   readonly traffic: Traffic
   readonly clients?: Clients
-  readonly expiredArrivals?: ExpiredArrivals
   readonly topics: TopicCreator
   readonly producerIds: ProducerIds
   readonly quotas: Quotas

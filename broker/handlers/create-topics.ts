@@ -124,7 +124,7 @@ function assignmentOf(topic: Topic, context: RequestContext): number[][] {
   if (assignments.length === 0) {
     return context.topics.assign(
       numPartitions === DEFAULT ? context.config.get('num.partitions') : numPartitions,
-      replicationFactor === DEFAULT ? context.config.get('default.replication.factor') : replicationFactor,
+      replicationFactor === DEFAULT ? context.topics.defaultReplicationFactor : replicationFactor,
     )
   }
   if (numPartitions !== DEFAULT || replicationFactor !== DEFAULT) {
@@ -151,7 +151,7 @@ function created(
     ...topic,
     numPartitions: assignment.length,
     replicationFactor: assignment[0]?.length ?? 0,
-    configs: topicEntries(context.config, context.config.topic(configs)),
+    configs: topicEntries(context.config, context.config.topic(configs), assignment[0]?.length ?? 1),
   }
 }
 

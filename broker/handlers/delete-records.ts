@@ -10,7 +10,7 @@ import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { answerPartition } from './support/each-partition.ts'
 import { answerTopics, byPartition } from './support/long-lists.ts'
-import { isInternalTopic } from '../metadata/topic-names.ts'
+import { isInternalTopic } from '../../common/protocol/internal-topics.ts'
 import { demand } from './support/rights.ts'
 
 type PartitionResponse = ResponseOf<typeof DeleteRecords>['topics'][number]['partitions'][number]

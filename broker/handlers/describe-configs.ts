@@ -80,7 +80,11 @@ function topicEntriesOf(name: string, context: RequestContext): ConfigEntry[] {
   if (topic === undefined) {
     throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic "${name}"`)
   }
-  return topicEntries(context.config, context.config.topic(topic.configs))
+  return topicEntries(
+    context.config,
+    context.config.topic(topic.configs),
+    topic.partitions[0]?.replicas.length ?? 1,
+  )
 }
 
 function brokerEntriesOf(name: string, context: RequestContext): ConfigEntry[] {
@@ -88,7 +92,11 @@ function brokerEntriesOf(name: string, context: RequestContext): ConfigEntry[] {
   const cluster = brokerConfigs.get('') ?? NONE
   if (name === '') return clusterEntries(cluster)
   const id = ownBrokerId(name, context)
-  return brokerEntries(context.config, { cluster, broker: brokerConfigs.get(String(id)) ?? NONE })
+  return brokerEntries(
+    context.config,
+    { cluster, broker: brokerConfigs.get(String(id)) ?? NONE },
+    context.topics.defaultReplicationFactor,
+  )
 }
 
 function groupEntriesOf(name: string, { config, metadata }: RequestContext): ConfigEntry[] {

@@ -277,6 +277,7 @@ function found(partitionIndex: number, { read, preferredReadReplica }: Partition
     preferredReadReplica,
     records,
     removedUpTo,
+    writtenMs: read.writtenMs,
     missingUpTo: read.missing?.to,
     missingEpoch: read.missing?.epoch,
     isLossProven: read.missing?.isProven,

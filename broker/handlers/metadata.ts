@@ -22,7 +22,8 @@ import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { visitEach } from './support/long-lists.ts'
 import { viewPartition } from './support/partition-view.ts'
 import { untilLeadersAreSettled } from './support/settled-leaders.ts'
-import { checkTopicName, isInternalTopic } from '../metadata/topic-names.ts'
+import { isInternalTopic } from '../../common/protocol/internal-topics.ts'
+import { checkTopicName } from '../metadata/topic-names.ts'
 import {
   authorizedOnCluster,
   authorizedOperations,

@@ -290,9 +290,6 @@ class Append implements AppendOutcome {
       bytesIn.add(this.#name!, bytes)
       recordsIn.add(this.#name!, count)
       context.client?.wrote(this.#name!, bytes, count)
-      const log = this.#asked?.log
-      if (log && logAppendTimeMs < 0)
-        context.expiredArrivals?.noteAppend(log, this.records!, baseOffset, context)
     }
     const response = { index: this.#index, errorCode: 0, baseOffset, logAppendTimeMs, logStartOffset }
     this.#production.answer(this.#place, response)

@@ -3,6 +3,7 @@ import type { Config } from '../config/config.ts'
 import { assignReplicas } from './assignment.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import type { BrokerRegistration, TopicImage } from './image.ts'
+import { countNodes } from './nodes.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import { SerialQueue } from '../../common/runtime/queue.ts'
@@ -46,6 +47,14 @@ export class TopicCreator {
     return [...this.#options.metadata.image.brokers.values()].filter(({ shuttingDown }) => !shuttingDown)
   }
 
+  get defaultReplicationFactor(): number {
+    const { config, metadata } = this.#options
+    const wanted = config.get('default.replication.factor')
+    if (config.isSet('default.replication.factor')) return wanted
+    const ids = this.candidates().map(({ id }) => id)
+    return Math.min(wanted, Math.max(1, countNodes(ids, metadata.image.brokers)))
+  }
+
   /** Returns the replicas of each partition. Throws INVALID_PARTITIONS and INVALID_REPLICATION_FACTOR. */
   assign(partitions: number, replicationFactor: number): number[][] {
     return assignReplicas(this.candidates(), partitions, replicationFactor, this.#options.random)
@@ -81,7 +90,7 @@ export class TopicCreator {
     await this.create({
       name,
       partitions: config.get('num.partitions'),
-      replicationFactor: config.get('default.replication.factor'),
+      replicationFactor: this.defaultReplicationFactor,
       configs: new Map(),
     })
     logger.info({ topic: name }, 'topic created automatically')

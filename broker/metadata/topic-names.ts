@@ -1,17 +1,8 @@
-/** Rules for the names of topics, and the names of the internal topics. */
+/** Rules for the names of topics. */
 import { areTwins, twinText } from '../../common/runtime/letter-case.ts'
 import type { MetadataImage } from './image.ts'
+import { INTERNAL_TOPICS } from '../../common/protocol/internal-topics.ts'
 import { KafkaError, shortened } from '../../common/protocol/errors.ts'
-
-const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
-  '__consumer_offsets',
-  '__transaction_state',
-  '__share_group_state',
-])
-
-export function isInternalTopic(name: string): boolean {
-  return INTERNAL_TOPICS.has(name)
-}
 
 /** Throws INVALID_TOPIC_EXCEPTION if no topic can have this name. */
 export function checkTopicName(name: string): void {

@@ -440,7 +440,11 @@ export class FollowerFetcher {
           if (throttle.isLimited && this.#isThrottled(entry)) throttle.record(answer.records.length)
           if (!entry.isInSync) this.#checkEpochs(entry, answer.records)
           if (answer.removedUpTo > 0) await partition.log.lacksRemoved(answer.removedUpTo)
-          await partition.appendFromLeader(answer.records, leaderEpoch)
+          await partition.appendFromLeader(
+            answer.records,
+            leaderEpoch,
+            answer.writtenMs < 0 ? undefined : answer.writtenMs,
+          )
           entry.hasAppended = true
           this.#moveToEnd(entry)
         }

@@ -60,6 +60,8 @@ export interface FetchedRecords {
    * them. Otherwise undefined.
    */
   readonly removedUpTo: number | undefined
+  /** For a follower that is not in sync. */
+  readonly writtenMs?: number | undefined
   /** A read_committed consumer must skip the records of these transactions. undefined for other readers. */
   readonly abortedTransactions: readonly AbortedTransaction[] | undefined
   /** Set if there are no records because they must come from the disk, the bucket or another replica first. */
@@ -159,10 +161,11 @@ export function readLog(
   const upTo = readableEnd(log, replica !== undefined, readCommitted)
   const startsOver = parted === undefined && hasMissedRemovals(log, request)
   const divergingEpoch = startsOver && !isr.includes(replica!.id) ? NOTHING_IN_COMMON : parted
+  const catchesUp = replica !== undefined && !isr.includes(replica.id)
   const isNothing = startsOver || parted !== undefined || offset >= upTo
-  const found = isNothing ? NOTHING_FOUND : fromMemory(() => readWithAborted(log, request, upTo))
+  const found = isNothing ? NOTHING_FOUND : fromMemory(() => readWithAborted(log, request, upTo, catchesUp))
   const isCold = found instanceof ColdReadError
-  const { records, sizeBytes, aborted } = isCold ? NOTHING_FOUND : found
+  const { records, sizeBytes, aborted, writtenMs } = isCold ? NOTHING_FOUND : found
   return {
     records,
     sizeBytes,
@@ -173,6 +176,7 @@ export function readLog(
     divergingEpoch,
     removedUpTo:
       parted === undefined && (replica || request.wantsSealed) ? removedAfter(log, offset) : undefined,
+    writtenMs,
     abortedTransactions: readCommitted ? aborted : undefined,
     cold: isCold ? found : undefined,
   }
@@ -232,16 +236,22 @@ export function readTiered(partition: Partition, request: PartitionFetch): Fetch
   return { ...nothing, records, sizeBytes: records.length, abortedTransactions }
 }
 
-interface Found extends Pick<FetchedRecords, 'records' | 'sizeBytes'> {
+interface Found extends Pick<FetchedRecords, 'records' | 'sizeBytes' | 'writtenMs'> {
   readonly aborted: readonly AbortedTransaction[] | undefined
 }
 
 const NOTHING_FOUND: Found = { ...NO_RECORDS, aborted: [] }
 
-function readWithAborted(log: PartitionLog, request: PartitionFetch, upTo: number): Found {
+function readWithAborted(
+  log: PartitionLog,
+  request: PartitionFetch,
+  upTo: number,
+  catchesUp: boolean,
+): Found {
+  const writtenMs = catchesUp ? Math.floor(log.writtenMsAt(request.offset)) : undefined
   const { records, sizeBytes } = readRecords(log, request, upTo)
   const aborted = request.readCommitted === true ? abortedIn(log, records, request.offset) : undefined
-  return { records, sizeBytes, aborted }
+  return { records, sizeBytes, aborted, writtenMs }
 }
 
 function removedAfter({ removedUpTo }: PartitionLog, offset: number): number | undefined {
@@ -270,7 +280,7 @@ function readRecords(
   log: PartitionLog,
   request: PartitionFetch,
   upTo: number,
-): Pick<FetchedRecords, 'records' | 'sizeBytes'> {
+): Pick<FetchedRecords, 'records' | 'sizeBytes' | 'writtenMs'> {
   const { offset, maxBytes, minOneBatch, sizeOnly, lend, replica } = request
   if (sizeOnly === true) {
     return { records: NO_RECORDS.records, sizeBytes: Math.min(maxBytes, log.readableBytes(offset, upTo)) }

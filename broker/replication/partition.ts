@@ -555,10 +555,10 @@ export class Partition {
    * Appends what the leader of `leaderEpoch` sent. Returns false and appends nothing if this replica does not
    * follow in that epoch.
    */
-  async appendFromLeader(records: Buffer, leaderEpoch: number): Promise<boolean> {
+  async appendFromLeader(records: Buffer, leaderEpoch: number, writtenMs?: number): Promise<boolean> {
     if (this.#takeOver !== undefined) await this.#takenOver()
     if (!this.#isFollowerIn(leaderEpoch)) return false
-    await this.#writes.track(this.log.appendAsFollower(records))
+    await this.#writes.track(this.log.appendAsFollower(records, writtenMs))
     return true
   }
 

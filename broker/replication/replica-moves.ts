@@ -219,7 +219,7 @@ async function copyPiece(
     )
   }
   throttle.record(records.length)
-  await copy.appendAsFollower(records)
+  await copy.appendAsFollower(records, log.writtenMsAt(copy.logEndOffset))
   if (log.logStartOffset > copy.logStartOffset) await copy.raiseLogStartOffset(log.logStartOffset)
   return copy.logEndOffset === log.logEndOffset
 }

@@ -51,6 +51,7 @@ export class WatchedDisks {
         const [disk, file] = [this.#diskOf(path), hold(path, () => files.open(path, options))]
         return disk === undefined ? file : watchFile(file, disk)
       },
+      setModified: (path, modifiedMs) => hold(path, () => files.setModified(path, modifiedMs)),
       makeDirectory: (path) => hold(path, () => files.makeDirectory(path)),
       rename: (from, to) => hold(from, () => files.rename(from, to)),
       remove: (path) => hold(path, () => files.remove(path)),

@@ -31,6 +31,7 @@ export function pooledFiles(files: Files, maxOpen = STORAGE_DESCRIPTORS, clock: 
     readFile: (path) => pool.withDescriptor(() => files.readFile(path)),
     exists: (path) => files.exists(path),
     stat: (path) => files.stat(path),
+    setModified: (path, modifiedMs) => files.setModified(path, modifiedMs),
     list: (directory) => pool.withDescriptor(() => files.list(directory)),
     makeDirectory: (path) => files.makeDirectory(path),
     rename: (from, to) => files.rename(from, to),

@@ -24,6 +24,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  utimesSync,
   writeSync,
   writevSync,
 } from 'node:fs'
@@ -85,6 +86,8 @@ export interface Files {
   exists(path: string): boolean
   /** Returns undefined if the file is missing. */
   stat(path: string): FileStat | undefined
+  /** Sets the time that `stat` gives, until the next write. Does nothing to a file of another user. */
+  setModified(path: string, modifiedMs: number): void
   /** Throws ENOENT if the directory is missing. */
   list(directory: string): DirectoryEntry[]
   /** Creates parent directories, too. The directory may exist already. */
@@ -196,6 +199,13 @@ export const nodeFiles: Files = {
   stat(path) {
     const found = statSync(path, { throwIfNoEntry: false })
     return found && { sizeBytes: found.size, modifiedMs: found.mtimeMs }
+  },
+  setModified(path, modifiedMs) {
+    try {
+      utimesSync(path, modifiedMs / 1000, modifiedMs / 1000)
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EPERM') throw error
+    }
   },
   list(directory) {
     return readdirSync(directory, { withFileTypes: true }).map((entry) => ({

@@ -1,7 +1,7 @@
 /** Reads a server.properties as far as the server tools need it. Unlike the broker, it also takes a controller's file. */
 import path from 'node:path'
 
-import { BROKER_KEYS } from '../../broker/config/broker-keys.ts'
+import { defaultLogDirectory } from '../../broker/config/default-log-directory.ts'
 import { ConfigError } from '../../common/properties/config-error.ts'
 import { resolveReferences } from '../../common/properties/config-providers.ts'
 import { listOf, nodeIdOf, type Settings } from '../../broker/config/kafka-node.ts'
@@ -31,7 +31,7 @@ export function nodeSettingsOf(file: string, entries: Settings, env: Streams['en
   const lists = [
     listOf(settings.get('log.dirs')),
     listOf(settings.get('log.dir')),
-    BROKER_KEYS['log.dir'].default,
+    [defaultLogDirectory(env)],
   ]
   const logDirs = lists.find((list) => list.length > 0)!.map((directory) => path.resolve(directory))
   const metadataDirectory = path.resolve(settings.get('metadata.log.dir') || logDirs[0]!)

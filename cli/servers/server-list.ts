@@ -9,6 +9,7 @@ import path from 'node:path'
 
 import { replaceFileSync } from '../../common/runtime/replace-file.ts'
 import { identify, isRunning, type ProcessIdentity } from '../../common/runtime/process-identity.ts'
+import { stateFolder } from '../../common/runtime/state-folder.ts'
 import { ToolError } from '../failures.ts'
 import type { Streams } from '../tool.ts'
 
@@ -31,9 +32,8 @@ export class ServerList {
   constructor(env: Streams['env']) {
     if (process.platform === 'win32')
       throw new ToolError('On Windows, servers run only in WSL or in a container.')
-    const state = env['XDG_STATE_HOME'] || path.join(env['HOME'] || os.homedir(), '.local/state')
     // The users of services often have no home that they can write to.
-    const folders = [path.join(state, 'brokerkit/servers'), `/tmp/brokerkit-servers-${process.getuid?.()}`]
+    const folders = [stateFolder('servers', env), `/tmp/brokerkit-servers-${process.getuid?.()}`]
     const folder = folders.find(isOwnFolder)
     if (folder === undefined) {
       throw new ToolError(

@@ -70,13 +70,6 @@ export interface Quota {
   readonly entity: readonly (readonly [type: string, name: string | null])[]
 }
 
-/** One of the batches that were older than `retention.ms` when they were written, with its producer. */
-export interface ExpiredRecords extends Pick<Refused, 'address' | 'user' | 'clientId'> {
-  readonly topic: string
-  readonly timestamp: number
-  readonly retentionMs: number
-}
-
 export interface HeapUse {
   /** What the last full garbage collection has left. */
   readonly liveBytes: number
@@ -143,8 +136,6 @@ export interface Symptoms {
   readonly paused?: readonly LastingRefusal[]
   /** The refusals of the last hour, whether or not they have lasted at this broker. */
   readonly recent?: readonly RecentRefusal[]
-  /** The topics in which retention has deleted such records in the last hour. */
-  readonly expired?: readonly ExpiredRecords[]
   readonly damage?: {
     readonly repairs: readonly DiskRepairs[]
     readonly unrepaired: readonly UnrepairedDamage[]

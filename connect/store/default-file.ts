@@ -1,17 +1,16 @@
 /** Where a standalone worker keeps its offsets if its file names no place. */
 import { mkdir, stat } from 'node:fs/promises'
-import os from 'node:os'
 import path from 'node:path'
 
 import { ConfigError } from '../../common/properties/config-error.ts'
+import { stateFolder } from '../../common/runtime/state-folder.ts'
 
 /** The file of Kafka's sample worker. */
 const IN_TMP = '/tmp/connect.offsets'
 
 /** Offsets say which records a cluster has, so each cluster gets its own file. */
 export async function defaultOffsetsFile(clusterId: string, other = IN_TMP): Promise<string> {
-  const state = process.env['XDG_STATE_HOME'] || path.join(os.homedir(), '.local/state')
-  const file = path.join(state, 'brokerkit/connect', `${encodeURIComponent(clusterId)}.offsets`)
+  const file = path.join(stateFolder('connect'), `${encodeURIComponent(clusterId)}.offsets`)
   await mkdir(path.dirname(file), { recursive: true, mode: 0o700 })
   const [own, found] = await Promise.all([file, other].map((one) => stat(one).catch(() => undefined)))
   if (own === undefined && found !== undefined && found.size > 0 && found.uid === process.getuid?.())

@@ -71,9 +71,13 @@ function* channelFlaws(name: string, channel: ChannelSettings): Generator<Flaw> 
       yield ['to', `has ${shown(address)}. Write one address for each item, such as oncall@example.com.`]
 }
 
+/** Stored settings may name these rules. They have no effect. */
+const REMOVED_RULES = ['records-expired']
+
 function* ruleFlaws(name: string, settings: RuleSettings): Generator<Flaw> {
   const rule = RULES.find((known) => known.name === name)
   if (rule === undefined) {
+    if (REMOVED_RULES.includes(name)) return
     yield ['', `is not a rule. ${ruleChoices(name)}`]
     return
   }
@@ -85,11 +89,8 @@ function* ruleFlaws(name: string, settings: RuleSettings): Generator<Flaw> {
   yield* severityFlaws(settings.severity)
   if (settings.behind !== undefined && name !== 'group-late')
     yield ['behind', 'is only for the rule group-late. To delay this alert, use "after".']
-  if (settings.except !== undefined && !['group', 'refusal', 'quota', 'topic'].includes(rule.each ?? ''))
-    yield [
-      'except',
-      'is only for the rules about groups, and for clients-refused, clients-throttled and records-expired.',
-    ]
+  if (settings.except !== undefined && !['group', 'refusal', 'quota'].includes(rule.each ?? ''))
+    yield ['except', 'is only for the rules about groups, and for clients-refused and clients-throttled.']
 }
 
 function* severityFlaws(severity: string | undefined): Generator<Flaw> {

@@ -14,16 +14,7 @@ export interface Rule {
   /** Its findings are about the whole cluster. */
   readonly hasNoNode?: true
   /** With this, each group, broker, connector or channel gets its own alert. */
-  readonly each?:
-    | 'group'
-    | 'broker'
-    | 'connector'
-    | 'channel'
-    | 'transaction'
-    | 'refusal'
-    | 'quota'
-    | 'topic'
-    | 'kind'
+  readonly each?: 'group' | 'broker' | 'connector' | 'channel' | 'transaction' | 'refusal' | 'quota' | 'kind'
   /** The finding reports something that happened, and goes away by itself. */
   readonly isEvent?: true
   /** Planned work explains the finding: work on the finding's node, or work on at least half of the nodes. */
@@ -119,14 +110,6 @@ export const RULES: readonly Rule[] = [
     after: '0s',
     hasNoNode: true,
     each: 'quota',
-  },
-  {
-    name: 'records-expired',
-    summary: 'Retention has deleted records that were already expired when they were written',
-    kinds: ['records-expired'],
-    after: '0s',
-    hasNoNode: true,
-    each: 'topic',
   },
   {
     name: 'heap-fills',
@@ -455,7 +438,6 @@ export const FLAPPING_MS = 10 * 60_000
 export const LOSSES: ReadonlySet<string> = new Set([
   'group-missed',
   'queue-discards',
-  'records-expired',
   'records-damaged',
   'records-lost',
   'mirror-late-writes',

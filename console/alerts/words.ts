@@ -78,7 +78,7 @@ function* timeLines({
   if (news === 'test') return
   if (endedMs === null) yield `It was detected at ${timeText(sinceMs)}.`
   else if (isGone)
-    yield 'What this alert is about was removed, stopped or has expired. The console has seen no recovery.'
+    yield 'What this alert is about was removed, stopped or idle for a week. The console has seen no recovery.'
   else if (isWatched && LOSSES.has(finding.kind))
     yield `It was detected at ${timeText(sinceMs)}. The alert ends. That does not mean that the lost records are back.`
   else if (isWatched && finding.kind === 'clients-refused')

@@ -3,7 +3,6 @@ import { readSymptoms } from '../../common/http/read-metrics.ts'
 import { LASTING_MS, type Symptoms } from '../../common/runtime/symptoms.ts'
 import { canaryProblems, type CanaryReport, isHealthy, routeOf } from '../../diagnosis/canary-problems.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
-import { expiryProblems } from '../../diagnosis/expiry-problems.ts'
 import { quotaProblems } from '../../diagnosis/quota-problems.ts'
 import { damageProblems } from '../../diagnosis/damage-problems.ts'
 import { removalProblems } from '../../diagnosis/removal-problems.ts'
@@ -30,7 +29,6 @@ const SYMPTOMS_EVERY_MS = 5_000
 const OF_ALL_BROKERS = [
   'clients-refused',
   'clients-throttled',
-  'records-expired',
   'records-lost',
   'replica-incomplete',
   'state-nearly-full',
@@ -99,7 +97,6 @@ export class ClientWatch implements Check {
       ...canaryProblems(canary, nodes, place),
       ...refusalProblems(symptoms, place, { isManaged }),
       ...quotaProblems(symptoms, this.#target),
-      ...expiryProblems(symptoms, this.#target),
       ...removalProblems(symptoms),
       ...damageProblems(symptoms, nodes, this.#target),
       ...heapProblems(symptoms, nodes, place, this.#target),

@@ -27,6 +27,8 @@ import type { Unread } from './recreated-topics.ts'
 const STALE_MS = 45_000
 const LOSS_SHOWN_MS = 24 * 3_600_000
 const MAX_JOINS = 100
+/** A group without members and commits keeps its offsets, but after this time nobody waits for it. */
+const ABANDONED_MS = 7 * 24 * 3_600_000
 
 export type Limits = Pick<GroupLimits, 'nowMs' | 'behindMs' | 'toolOptions' | 'isQueue'> & {
   /** False if the rule for this kind of finding excepts the group in this topic. */
@@ -40,6 +42,8 @@ export type Habit = readonly [usualMs: number, topics: readonly string[], ofTopi
 interface Learned extends Rhythm {
   /** Without the records that are deleted and still wait. */
   loss: Loss | null
+  /** When it last had a member. */
+  memberMs?: number
   /** Only of a share group: the broker's counters at the last look, and the records that it has lately discarded. */
   counts?: readonly Counts[]
   discards?: Loss | null
@@ -64,14 +68,14 @@ export class Track {
   /** When the number of its problems last grew. */
   troubledMs = 0
   lookedMs: number
+  /** It has no problems until it returns. */
+  isAbandoned = false
   #state: GroupState
   readonly #topics = new Map<string, TopicTrack>()
   readonly #learned: Learned
   /** The topics in which it had offsets at the last look of this process. */
   #formerTopics: ReadonlySet<string> | undefined
   #memberIds: ReadonlySet<string> = new Set()
-  /** When it last had a member. */
-  #memberMs = 0
   #joinsMs: readonly number[] = []
   /** Whether the last look could read all that the group reads. */
   #isReadable = false
@@ -99,8 +103,11 @@ export class Track {
 
   stored(): StoredTrack {
     const inTopics = this.#watched.map((one) => one.stored())
+    const { memberMs = 0 } = this.#learned
     const known = {
       ...this.#learned,
+      // Rounded, so that the file of an idle cluster seldom changes.
+      memberMs: memberMs - (memberMs % 3_600_000),
       isLate: this.#state === 'late',
       wholeTopics: namesOf(this.#all.filter(({ hadAllPartitions }) => hadAllPartitions)),
     }
@@ -131,6 +138,7 @@ export class Track {
       const ofOthers = heard.map(([, read, ofTopics]) => ofTopics?.[read.indexOf(one.name)] ?? 0)
       one.judge(judged.get(one), Math.max(this.#learned.usualMs, ...ofOthers), limits.nowMs)
     }
+    this.isAbandoned = !group.isQueue && this.#idleMs(limits.nowMs) >= ABANDONED_MS
     const count = this.problems.length
     this.#report(group, topics, { ...limits, isQueue: group.isQueue })
     if (this.problems.length > count) this.troubledMs = limits.nowMs
@@ -139,7 +147,7 @@ export class Track {
 
   /** Whether the console has seen that the group does not have this problem, which it had in `topic`. */
   isWell(kind: string, topic: string | undefined, { nowMs, behindMs }: Limits): boolean {
-    if (!this.#isReadable || nowMs - this.lookedMs > STALE_MS) return false
+    if (!this.#isReadable || this.isAbandoned || nowMs - this.lookedMs > STALE_MS) return false
     if (kind === 'queue-discards') return true
     if (kind.startsWith('queue-'))
       return !this.#queue?.some(
@@ -156,6 +164,10 @@ export class Track {
   /** Whether the group has no offsets in the topic. */
   hasLeft(topic: string): boolean {
     return this.#isReadable && !this.#topics.get(topic)?.hasCommit && !namesOf(this.#judged).includes(topic)
+  }
+
+  #idleMs(nowMs: number): number {
+    return nowMs - Math.max(this.#learned.memberMs ?? 0, this.#learned.committedMs)
   }
 
   get #all(): TopicTrack[] {
@@ -199,7 +211,7 @@ export class Track {
   }
 
   #followMembers({ members }: GroupSnapshot, nowMs: number): void {
-    if (members.length > 0) this.#memberMs = nowMs
+    if (members.length > 0) this.#learned.memberMs = nowMs
     if (members.some(({ id }) => !this.#memberIds.has(id))) {
       this.#memberIds = new Set(members.map(({ id }) => id))
       this.#joinsMs = [...this.#joinsMs, nowMs].slice(-MAX_JOINS)
@@ -209,7 +221,7 @@ export class Track {
   #report(group: GroupSnapshot, topics: ClusterSnapshot['topics'], limits: Limits): void {
     const [{ id }, isEmpty] = [group, group.members.length === 0]
     const counts = (kind: string, topic: string) =>
-      !(isEmpty && isOfTool(id)) && !isBookmark(group) && limits.counts(kind, id, topic)
+      !this.isAbandoned && !(isEmpty && isOfTool(id)) && !isBookmark(group) && limits.counts(kind, id, topic)
     const topicsFor = (kind: string, among = this.#judged) => among.filter(({ name }) => counts(kind, name))
     const beyond = marksOf(topicsFor('group-beyond-end', isEmpty ? this.#all : this.#judged)).find(
       (mark) => mark.beyond > 0,
@@ -263,7 +275,7 @@ export class Track {
     const assignedTopics = new Set(
       group.offsets.flatMap(({ topic, member }) => (member === null ? [] : topic)),
     )
-    const idleMs = limits.nowMs - Math.max(this.#memberMs, known.committedMs)
+    const idleMs = this.#idleMs(limits.nowMs)
     const problems = groupProblems(
       { ...group, offsets: judged.flatMap(({ waiting }) => waiting), assignedTopics, joinsMs: this.#joinsMs },
       { ...limits, usualMs: known.usualMs, wasLate: this.#state === 'late', idleMs },

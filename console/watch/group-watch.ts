@@ -102,11 +102,11 @@ export class GroupWatch {
     return track?.isWell(kind, topic, this.#limits(this.#context.clock.now())) === true
   }
 
-  /** Whether the group was deleted, has expired, or has no offsets in the topic. That ends its alert, but is no recovery. */
+  /** Whether the group was deleted, is abandoned, or has no offsets in the topic. That ends its alert, but is no recovery. */
   isGone(id: string, topic?: string): boolean {
     if (this.#lookedMs - this.#wholeSinceMs < GONE_MS) return false
     const track = this.#tracks.get(id)
-    return track === undefined || (topic !== undefined && track.hasLeft(topic))
+    return track === undefined || track.isAbandoned || (topic !== undefined && track.hasLeft(topic))
   }
 
   /** Whether the transaction of this finding was seen to end. */

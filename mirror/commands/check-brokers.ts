@@ -39,6 +39,8 @@ export async function checkBrokers({ source, target, settings }: Mirror, report:
   const hidden: string[] = []
   for (const [key, effect] of Object.entries(SETTINGS)) {
     const [there, here] = [theirs.get(key), ours.get(key)]
+    // By default, offsets stay here.
+    if (here === null) continue
     if (!there || !here) hidden.push(here ? `${key} (${here} here)` : key)
     else if (there !== here)
       report.staysBehind.push(

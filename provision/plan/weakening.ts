@@ -20,7 +20,7 @@ export interface Risk {
 export type Settings = ReadonlyMap<string, string>
 type IsWorse = (before: string, after: string) => boolean
 
-const limitOf = (value: string): number => (Number(value) < 0 ? Infinity : Number(value))
+const limitOf = (value: string): number => (value === '' || Number(value) < 0 ? Infinity : Number(value))
 const isLower: IsWorse = (before, after) => limitOf(after) < limitOf(before)
 const isHigher: IsWorse = (before, after) => Number(after) > Number(before)
 const turnsOn: IsWorse = (_before, after) => after.toLowerCase() === 'true'
@@ -47,7 +47,7 @@ const OF_TOPICS = [
   ['min.insync.replicas', 'may-lose-records', isLower],
   ['flush.messages', 'may-lose-records', isHigher],
   ['flush.ms', 'may-lose-records', isHigher],
-  // With a producer's old timestamps, new records would expire at once.
+  // With a producer's old timestamps, new records would expire at once on brokers of release 0.6.
   ['message.timestamp.type', 'may-lose-records', (before: string) => before === 'LogAppendTime'],
   ['encryption.key', 'weakens-security', ends],
 ] as const

@@ -117,7 +117,7 @@ export const restore = verb<RestoreOptions>({
     ),
     new Option(
       '--keep-records',
-      'with --topic or --from-bucket: turn retention off, so that expired records stay',
+      'with --topic or --from-bucket: turn retention off, so that all records stay',
     ).conflicts('purge'),
     way('--check', 'check whether the backup in the bucket is usable, and what it lacks'),
     new Option(

@@ -3,7 +3,6 @@ import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { decide, type Question } from '../../broker/security/acl-rule.ts'
 import type { Acl } from '../../common/protocol/acl-codes.ts'
 import type { Refused, Symptoms } from '../../common/runtime/symptoms.ts'
-import { expiryProblems } from '../../diagnosis/expiry-problems.ts'
 import { quotaProblems } from '../../diagnosis/quota-problems.ts'
 import { damageProblems } from '../../diagnosis/damage-problems.ts'
 import { removalProblems } from '../../diagnosis/removal-problems.ts'
@@ -45,7 +44,6 @@ export function symptomProblems(facts: SymptomFacts, nodes: readonly NamedNode[]
     ...refusalProblems(symptoms, place, caller),
     ...deniedProblems(symptoms, place, caller),
     ...quotaProblems(symptoms, facts),
-    ...expiryProblems(symptoms, facts),
     ...unreported(facts),
     ...removalProblems(symptoms),
     ...damageProblems(symptoms, nodes, facts),

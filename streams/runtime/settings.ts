@@ -1,5 +1,4 @@
 /** The settings of an application, by Java's names. */
-import os from 'node:os'
 import path from 'node:path'
 
 import {
@@ -13,6 +12,7 @@ import {
   producerOptionsOf,
 } from '../../client/api.ts'
 import { nearestKey } from '../../common/properties/nearest-key.ts'
+import { stateFolder } from '../../common/runtime/state-folder.ts'
 import { StreamsError } from '../errors.ts'
 import { DEFAULT_MEMORY_BYTES } from '../state/memory.ts'
 import type { OnError } from '../tasks/bad-records.ts'
@@ -141,7 +141,7 @@ export async function settingsOf(config: StreamsConfig, topology: Topology) {
     commitIntervalMs,
     holdsUpdates: cacheBytes !== 0,
     memoryBytes: Math.max(MIN_MEMORY_BYTES, cacheBytes || DEFAULT_MEMORY_BYTES),
-    stateDir: path.resolve(own.text('state.dir') || defaultStateDir()),
+    stateDir: path.resolve(own.text('state.dir') || stateFolder('streams')),
     cleanupDelayMs: own.integer('state.cleanup.delay.ms') ?? 600_000,
     standbys: own.integer('num.standby.replicas') ?? 0,
     acceptableLag: own.integer('acceptable.recovery.lag') ?? 10_000,
@@ -246,14 +246,6 @@ function producerOf(properties: ClientProperties): ProducerOptions {
     bufferBytes: Math.max(8 * MiB, options.maxRequestBytes ?? 0),
     ...options,
   }
-}
-
-/** Java's default is below /tmp, which a reboot empties. */
-function defaultStateDir(): string {
-  return path.join(
-    process.env['XDG_STATE_HOME'] || path.join(os.homedir(), '.local/state'),
-    'brokerkit/streams',
-  )
 }
 
 /** A misspelt processing.guarantee must not pass with a warning. */

@@ -3,7 +3,7 @@
  * names `kafka` and `my-kafka`, and /tmp/kafka-logs. So they run in namespaces of their own. The tests build on each other.
  */
 import { once } from 'node:events'
-import { existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, rmdirSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { execa, type ResultPromise } from 'execa'
@@ -208,5 +208,26 @@ await describeWith(namespaces, 'what users type', () => {
     await typed('bin/kafka-server-stop.sh')
     await typed('bin/zookeeper-server-stop.sh')
     expect((await Promise.all(servers)).map(({ exitCode }) => exitCode)).toEqual([expect.any(Number), 0])
+  })
+
+  test('the records are private and outside of /tmp, and those in /tmp are used until they are copied', async () => {
+    const safe = `${env.XDG_STATE_HOME}/brokerkit/kafka-logs`
+    const run = async (): Promise<string> => {
+      const server = start('bin/kafka-server-start.sh config/server.properties')
+      expect(await typed('kafka-topics.sh --list --bootstrap-server localhost:9092')).toContain(
+        'my-replicated-topic',
+      )
+      await typed('bin/kafka-server-stop.sh')
+      const { stdout, stderr } = await server
+      return stdout + stderr
+    }
+    expect(statSync(safe).mode & 0o777).toBe(0o700)
+    await typed(`cp -a ${safe}/. ${LOG_DIR}`)
+    await typed(`chmod 755 ${LOG_DIR}`)
+    await typed(`rm -r ${safe}`)
+    const advice = /mkdir -p .*? && cp -a \S+ '.*?'/.exec(await run())![0]
+    expect(await typed(`stat -c %a ${LOG_DIR}`)).toBe('700')
+    await typed(`sh -c "${advice}"`)
+    expect(await run()).not.toContain(LOG_DIR)
   })
 })

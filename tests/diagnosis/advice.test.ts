@@ -2,7 +2,6 @@
 import { listGroupOffsets } from '../../client/admin/groups.ts'
 import { alterQuotas } from '../../client/admin/quotas.ts'
 import { Cluster } from '../../client/cluster.ts'
-import { expiryProblems } from '../../diagnosis/expiry-problems.ts'
 import { findingsOf } from '../../diagnosis/findings.ts'
 import { type GroupFacts, groupProblems } from '../../diagnosis/group-problems.ts'
 import { PROBLEM_KINDS, type Problem } from '../../diagnosis/known-problems.ts'
@@ -94,13 +93,6 @@ test('a topic of commits that retention would delete is compacted again', async 
   await obey(topicProblems([{ name, cleanup: 'delete', partitions: [] }], 2, bootstrap))
   expect(await described(`--topic ${name}`)).toMatch(/^ +cleanup.policy=compact /m)
   expect(await listGroupOffsets(cluster, 'kept')).toMatchObject([{ offset: 2 }])
-})
-
-test('records that were expired on arrival get the time of the brokers', async () => {
-  await obey(
-    expiryProblems([{ expired: [{ topic: 'retry', timestamp: 0, retentionMs: 1, address: '' }] }], bootstrap),
-  )
-  expect(await described('--topic retry')).toContain('message.timestamp.type=LogAppendTime')
 })
 
 test('a quota is shown, and if it blocks clients, only that quota is removed', async () => {

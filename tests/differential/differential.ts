@@ -14,8 +14,18 @@ import { MOST_MEMBERS } from './limits.ts'
 import { PORT_COUNT, securitySettings, startBrokerWithUsers } from './logins.ts'
 import { Target } from './target.ts'
 
-/** Settings of both brokers. They prevent delays, and changes of the data during the run. */
+/** Apache Kafka's values of the defaults that differ. */
+const OF_KAFKA = {
+  'default.replication.factor': '1',
+  'min.insync.replicas': '1',
+  'offsets.retention.minutes': '10080',
+  'log.cleaner.delete.retention.ms': '86400000',
+  'transaction.max.timeout.ms': '900000',
+}
+
+/** Settings of both brokers. The others prevent delays, and changes of the data during the run. */
 const SETTINGS = {
+  ...OF_KAFKA,
   'group.initial.rebalance.delay.ms': '0',
   'group.consumer.assignment.interval.ms': '0',
   'log.retention.ms': '-1',

@@ -17,6 +17,23 @@ const ON_PURPOSE: Readonly<Record<string, string>> = {
   'units: kit-guard.service is missing': 'hosts that have it keep it',
   'package > connect > types > SnapshotWish is missing':
     'it was another name of SnapshotRequest, which the manual never showed',
+  'findings: records-expired is missing':
+    'records no longer expire on arrival, and cluster.yaml may still name the rule',
+  ...Object.fromEntries(
+    [
+      'broker > default.replication.factor',
+      'broker > min.insync.replicas',
+      'broker > log.dir',
+      'broker > log.cleaner.delete.retention.ms',
+      'broker > offsets.retention.minutes',
+      'broker > transaction.max.timeout.ms',
+      'topic > delete.retention.ms',
+      'topic > min.insync.replicas',
+    ].map((key) => [
+      `settings > ${key} > default`,
+      'the changelog has the line that keeps the former default',
+    ]),
+  ),
 }
 
 test("today's release still offers everything that the last release offered", async () => {

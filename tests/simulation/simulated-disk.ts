@@ -289,6 +289,10 @@ export class SimulatedDisk {
         const content = this.#names.get(file)
         return content && { sizeBytes: content.live.size, modifiedMs: content.modifiedMs }
       },
+      setModified: (file, modifiedMs) => {
+        usable(file)
+        this.#names.get(file)!.modifiedMs = modifiedMs
+      },
       list: (directory) => {
         openable(directory)
         return this.#list(directory)

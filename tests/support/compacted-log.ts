@@ -27,6 +27,7 @@ export const SMALL_SEGMENTS: Record<string, string> = {
   'index.interval.bytes': '1',
   'min.cleanable.dirty.ratio': '0',
   'delete.retention.ms': '1000',
+  'min.insync.replicas': '1',
 }
 
 export interface Entry {

@@ -148,6 +148,9 @@ export class CrashingFiles implements Files {
     this.#directories.add(directory)
   }
 
+  /** These files have no times. */
+  setModified(): void {}
+
   rename(from: string, to: string): void {
     if (this.#directories.has(from)) return this.#renameDirectory(from, to)
     const node = this.#names.get(from)

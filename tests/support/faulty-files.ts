@@ -113,6 +113,10 @@ export class FaultyFiles implements Files {
     nodeFiles.makeDirectory(path)
   }
 
+  setModified(path: string, modifiedMs: number): void {
+    nodeFiles.setModified(path, modifiedMs)
+  }
+
   rename(from: string, to: string): void {
     this.#check('rename', from)
     nodeFiles.rename(from, to)

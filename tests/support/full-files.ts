@@ -50,6 +50,10 @@ export class FullFiles implements Files {
     this.#files.makeDirectory(path)
   }
 
+  setModified(path: string, modifiedMs: number): void {
+    this.#files.setModified(path, modifiedMs)
+  }
+
   rename(from: string, to: string): void {
     this.#files.rename(from, to)
   }

@@ -20,7 +20,8 @@ export function expired(log: PartitionLog, manifest: Manifest, time: PossibleTim
     if (segment.maxTimestamp >= 0) largestTimestamp = segment.maxTimestamp
     // An empty segment would expire at any age.
     const sizeBytes = Math.max(1, bytesOnlyIn(segment, manifest, log))
-    return { baseOffset: segment.baseOffset, sizeBytes, largestTimestamp, openForMs: 0 }
+    const { baseOffset, writtenMs = 0 } = segment
+    return { baseOffset, sizeBytes, largestTimestamp, writtenMs, openForMs: 0 }
   })
   return removals({ ...local, segments: [...backwards.reverse(), ...local.segments] }, rulesOf(log, time)).at(
     -1,
@@ -54,6 +55,8 @@ export function localExpiry(log: PartitionLog, time: PossibleTimes): number | un
     baseOffset: segment.baseOffset,
     sizeBytes: segment.sizeBytes,
     openForMs: segment.openForMs,
+    // The bucket keeps a backfill, so it may leave the disk at once.
+    writtenMs: 0,
     // One record from the future must not keep all later segments. None has arrived since the next segment was opened.
     get largestTimestamp() {
       return Math.min(segment.largestTimestamp, time.nowMs - (all[index + 1]?.openForMs ?? 0))

@@ -77,9 +77,9 @@ export const CLIENT_KEYS = {
   },
   'offsets.retention.minutes': {
     type: 'int',
-    default: 10_080,
+    default: null,
     min: 1,
-    doc: 'How long the broker keeps committed offsets of topics that no group member reads, in minutes. The time starts when the group loses its last member. For a consumer without a group, a topic that the group no longer reads, or a group of the consumer protocol, the time starts with the commit.',
+    doc: 'How long the broker keeps committed offsets of topics that no group member reads, in minutes. If it is not set, offsets expire only while the groups fill more than half of their share of the heap: the oldest first, and none before a week. The time starts when the group loses its last member. For a consumer without a group, a topic that the group no longer reads, or a group of the consumer protocol, the time starts with the commit.',
   },
   'offsets.retention.check.interval.ms': {
     type: 'long',

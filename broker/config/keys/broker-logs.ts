@@ -4,8 +4,8 @@ import { GiB, KiB, type KeyRow, LONG_MAX, MiB } from '../key-row.ts'
 export const LOG_KEYS = {
   'log.dir': {
     type: 'list',
-    default: ['/tmp/kafka-logs'],
-    doc: 'Directories in which the broker stores partitions, comma-separated. The broker ignores log.dir if log.dirs is set.',
+    default: null,
+    doc: 'Directories in which the broker stores partitions, comma-separated. The broker ignores log.dir if log.dirs is set. If neither is set, it uses ~/.local/state/brokerkit/kafka-logs, or /tmp/kafka-logs while only that has its data.',
   },
   'log.dirs': {
     type: 'list',

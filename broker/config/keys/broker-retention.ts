@@ -82,10 +82,10 @@ export const RETENTION_KEYS = {
   },
   'log.cleaner.delete.retention.ms': {
     type: 'long',
-    default: 86_400_000,
+    default: 604_800_000,
     min: 0,
     dynamic: 'cluster',
-    doc: 'How long a compacted topic keeps the tombstone of a deleted key, in milliseconds.',
+    doc: 'How long a compacted topic keeps the tombstone of a deleted key, in milliseconds. The topics of the coordinators keep it for a day at most.',
   },
   'log.cleaner.dedupe.buffer.size': {
     type: 'long',

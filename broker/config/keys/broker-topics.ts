@@ -20,16 +20,16 @@ export const TOPIC_DEFAULT_KEYS = {
   },
   'default.replication.factor': {
     type: 'int',
-    default: 1,
+    default: 3,
     min: 1,
-    doc: 'Default number of replicas of each partition of a new topic.',
+    doc: 'Default number of replicas of each partition of a new topic. If it is not set and fewer nodes are alive, each node gets one.',
   },
   'min.insync.replicas': {
     type: 'int',
-    default: 1,
+    default: 2,
     min: 1,
     dynamic: 'cluster',
-    doc: 'Minimum number of in-sync replicas that a partition needs to accept records with acks=all.',
+    doc: 'Minimum number of in-sync replicas that a partition needs to accept records with acks=all. A partition with fewer replicas needs all of them.',
   },
   'unclean.leader.election.enable': {
     type: 'boolean',

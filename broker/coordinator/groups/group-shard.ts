@@ -20,7 +20,7 @@ import { decodeGroupRecord, groupRecord } from './group-records.ts'
 import type { GroupMachine } from './group-machine.ts'
 import { type GroupRequest, LiveGroup, type LiveGroupOptions } from './live-group.ts'
 import type { Replies, Request } from './messages.ts'
-import { expiredOffsets, type ExpiryView } from './offset-expiry.ts'
+import { expiryOf, type ExpiryView } from './offset-expiry.ts'
 import { OffsetStore, type OffsetToCommit, type OffsetOfGroup } from './offset-store.ts'
 import type { CommittedOffsets, TopicPartition } from './offsets.ts'
 import { startOffsets } from './share/share-group.ts'
@@ -293,20 +293,24 @@ export class GroupShard implements StateOwner {
 
   /**
    * Deletes the offsets whose retention is over at `nowMs`, and the groups that then have neither members nor
-   * offsets. Rejects with a KafkaError if the tombstones cannot be stored.
+   * offsets. Resolves with the time for which the oldest remaining offset has been unused. Rejects with a KafkaError if the
+   * tombstones cannot be stored.
    */
-  async expire(retentionMs: number, nowMs: number): Promise<void> {
+  async expire(retentionMs: number, nowMs: number): Promise<number> {
     const { clock, logger } = this.#options
     const tally = { offsets: 0, groups: 0 }
     const turns = new Turns(clock)
+    let oldestMs = 0
     for (const groupId of this.#groupIds()) {
-      if (this.#isStopped) return
+      if (this.#isStopped) return 0
       const current = () => (this.#hasState(groupId) ? this.machine(groupId) : undefined)
       const offsets = this.#offsets.of(groupId)
       // A group that has only failed commits gives no time from which their retention could count.
-      const expired = offsets.isEmpty
-        ? offsets.stored()
-        : expiredOffsets(offsets, current() ?? NO_MEMBERS, retentionMs, nowMs)
+      const found = offsets.isEmpty
+        ? undefined
+        : expiryOf(offsets, current() ?? NO_MEMBERS, retentionMs, nowMs)
+      const expired = found?.expired ?? offsets.stored()
+      oldestMs = Math.max(oldestMs, found?.oldestMs ?? 0)
       if (expired.length > 0) await this.#offsets.delete(groupId, expired)
       tally.offsets += expired.length
       const unused = this.#offsets.has(groupId) ? undefined : current()
@@ -317,6 +321,7 @@ export class GroupShard implements StateOwner {
       if (turns.isOver()) await turns.next()
     }
     if (tally.offsets + tally.groups > 0) logger.info(tally, 'removed expired offsets')
+    return oldestMs
   }
 
   /**

@@ -5,7 +5,7 @@
  */
 import type { GroupState } from './request-checks.ts'
 import type { GroupMachine, RetentionStart } from './group-machine.ts'
-import type { CommittedOffset, CommittedOffsets, TopicPartition } from './offsets.ts'
+import type { CommittedOffsets, TopicPartition } from './offsets.ts'
 import { CONSUMER } from './subscriptions.ts'
 
 /**
@@ -24,26 +24,31 @@ export function classicRetentionStart(
 
 export type ExpiryView = Pick<GroupMachine, 'retentionStart' | 'isSubscribedTo'>
 
-/** The partitions whose offsets have expired at `nowMs`. */
-export function expiredOffsets(
+export interface Expiry {
+  readonly expired: TopicPartition[]
+  /** For how long the oldest of the other offsets has been unused. 0 if all are in use. */
+  readonly oldestMs: number
+}
+
+/** Finds the partitions whose offsets have expired at `nowMs`. */
+export function expiryOf(
   offsets: CommittedOffsets,
   group: ExpiryView,
   retentionMs: number,
   nowMs: number,
-): TopicPartition[] {
+): Expiry {
   const { retentionStart } = group
-  if (retentionStart === 'never') return []
-  const isExpired = ({ expireTimestampMs, commitTimestampMs }: CommittedOffset): boolean => {
-    if (expireTimestampMs >= 0) return nowMs >= expireTimestampMs
-    return nowMs - (retentionStart === 'commit' ? commitTimestampMs : retentionStart) >= retentionMs
-  }
-  return offsets
-    .topics()
-    .filter((topic) => !group.isSubscribedTo(topic))
-    .flatMap((topic) =>
-      offsets
-        .ofTopic(topic)
-        .filter(({ partition, committed }) => isExpired(committed) && !offsets.pending.has(topic, partition))
-        .map(({ partition }) => ({ topic, partition })),
-    )
+  const expired: TopicPartition[] = []
+  let oldestMs = 0
+  if (retentionStart === 'never') return { expired, oldestMs }
+  for (const topic of offsets.topics().filter((one) => !group.isSubscribedTo(one)))
+    for (const { partition, committed } of offsets.ofTopic(topic)) {
+      if (offsets.pending.has(topic, partition)) continue
+      const { expireTimestampMs, commitTimestampMs } = committed
+      const unusedMs = nowMs - (retentionStart === 'commit' ? commitTimestampMs : retentionStart)
+      if (expireTimestampMs >= 0 ? nowMs >= expireTimestampMs : unusedMs >= retentionMs)
+        expired.push({ topic, partition })
+      else if (expireTimestampMs < 0) oldestMs = Math.max(oldestMs, unusedMs)
+    }
+  return { expired, oldestMs }
 }

@@ -53,11 +53,21 @@ export interface ConfigEntry {
 }
 
 /** All settings of a topic, sorted by name. Apache Kafka has no `encryption.key`, so only topics that set it list it. */
-export function topicEntries(config: Config, topic: TopicConfig): ConfigEntry[] {
+export function topicEntries(config: Config, topic: TopicConfig, replicas: number): ConfigEntry[] {
   return Object.keys(TOPIC_KEYS)
     .filter((name) => !OWN_TOPIC_KEYS.includes(name) || topic.overrides.has(name))
-    .map((name) => topicEntry(config, topic, name as TopicKey))
+    .map((name) => withAtMost(replicas, topicEntry(config, topic, name as TopicKey)))
     .toSorted(byName)
+}
+
+/** These two defaults shrink with the number of replicas. Clients create topics and find faults by what they read here. */
+function withAtMost(replicas: number, entry: ConfigEntry): ConfigEntry {
+  const isCount = entry.name === 'min.insync.replicas' || entry.name === 'default.replication.factor'
+  if (!isCount) return entry
+  const inEffect = (value: string | null, source: number): string | null =>
+    source === SOURCE.default ? String(Math.min(Number(value), replicas)) : value
+  const synonyms = entry.synonyms.map((one) => ({ ...one, value: inEffect(one.value, one.source) }))
+  return { ...entry, value: inEffect(entry.value, entry.configSource), synonyms }
 }
 
 function topicEntry(config: Config, topic: TopicConfig, key: TopicKey): ConfigEntry {
@@ -124,9 +134,10 @@ export function groupEntries(config: Config, settings: Settings): ConfigEntry[] 
 export function brokerEntries(
   config: Config,
   dynamic: { readonly cluster: Settings; readonly broker: Settings },
+  defaultReplicas: number,
 ): ConfigEntry[] {
   const names = new Set([...Object.keys(BROKER_KEYS), ...config.givenNames])
-  const known = Array.from(names, (name) => brokerEntry(config, name))
+  const known = Array.from(names, (name) => withAtMost(defaultReplicas, brokerEntry(config, name)))
   const others = new Map([
     ...[...config.others].map(([key, value]) => [key, otherEntry(key, value, SOURCE.static)] as const),
     ...[...dynamic.cluster].map(

@@ -2,7 +2,7 @@
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { Config } from '../../config/config.ts'
 import type { TopicConfig } from '../../config/topic-config.ts'
-import { isInternalTopic } from '../../metadata/topic-names.ts'
+import { isInternalTopic } from '../../../common/protocol/internal-topics.ts'
 
 type Settings = ReadonlyMap<string, string>
 

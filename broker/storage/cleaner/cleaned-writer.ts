@@ -42,8 +42,9 @@ export class CleanedWriter {
   }
 
   /** Writes the remaining batches and flushes the segment. It is complete then, and survives a crash. */
-  async finish(): Promise<void> {
+  async finish(writtenMs: number): Promise<void> {
     this.#write()
+    this.#options.segment.backdate(writtenMs)
     this.#options.segment.seal()
     await this.#options.segment.flush()
   }

@@ -13,6 +13,7 @@
  * Batches after the end of the dirty part are copied unchanged. The last batch of a group keeps its header
  * even if it loses all its records. Otherwise the segment would end before the next one begins.
  */
+import { isInternalTopic } from '../../../common/protocol/internal-topics.ts'
 import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -112,7 +113,7 @@ class CleaningPass {
     this.#rules = {
       newest,
       nowMs: job.nowMs,
-      deleteRetentionMs: job.log.topicConfig.get('delete.retention.ms') + job.doubtMs,
+      deleteRetentionMs: deleteRetentionMs(job.log) + job.doubtMs,
       dirtyFrom: job.range.firstDirtyOffset,
       // A getter, because a replica may start to copy the log during the compaction.
       get wantedFrom() {
@@ -154,7 +155,7 @@ class CleaningPass {
       await job.walk(segment, 0, (batch) => this.#cleanBatch(batch, lastOfProducers, writer))
       job.bytesRead += segment.sizeBytes
     }
-    await writer.finish()
+    await writer.finish(group.reduce((latest, { writtenMs }) => Math.max(latest, writtenMs), 0))
     job.bytesWritten += writer.bytesWritten
     job.mustStillHave(group)
   }
@@ -204,6 +205,11 @@ class CleaningPass {
  * Discards a segment that did not replace its group. If the log went offline, the files stay, and the next
  * start decides which of them count.
  */
+/** A new coordinator must read all tombstones and markers of its topic, so they delay each failover. It never misses one. */
+function deleteRetentionMs({ topic, topicConfig }: PartitionLog): number {
+  return Math.min(topicConfig.get('delete.retention.ms'), isInternalTopic(topic) ? 86_400_000 : Infinity)
+}
+
 function discard(cleaned: Segment, log: PartitionLog): void {
   if (log.segments().includes(cleaned)) return
   if (log.isUsable) cleaned.remove()

@@ -21,7 +21,6 @@ import { SegmentsChangedError } from '../log/log-bounds.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { DataKeyError } from '../log/sealing.ts'
 import { DamagedIndexError } from '../segment/segment.ts'
-import type { ExpiredArrivals } from './expired-arrivals.ts'
 import { applyRetention } from './retention.ts'
 import { compact } from './compaction.ts'
 import { CompactionAbortedError } from './compaction-errors.ts'
@@ -42,7 +41,6 @@ export interface LogCleanerOptions {
   readonly config: Config
   readonly clock: BrokerClock
   readonly logger: Logger
-  readonly expiredArrivals?: ExpiredArrivals
 }
 
 /** Totals of all compactions since the broker started. */
@@ -231,7 +229,7 @@ export class LogCleaner {
   async #removeOld(log: PartitionLog): Promise<void> {
     if (this.#stop.signal.aborted || !log.isUsable) return
     await this.#guarded(log, async () => {
-      await applyRetention(log, this.#options.clock.timeOfDay(), this.#options.expiredArrivals)
+      await applyRetention(log, this.#options.clock.timeOfDay())
     })
   }
 

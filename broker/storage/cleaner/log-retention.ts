@@ -7,7 +7,6 @@ import type { BrokerClock } from '../../../common/runtime/broker-clock.ts'
 import { Turns } from '../../../common/runtime/event-loop.ts'
 import type { Logger } from '../../../common/runtime/logger.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
-import type { ExpiredArrivals } from './expired-arrivals.ts'
 import { applyRetention } from './retention.ts'
 import { isCompacted } from './log-cleaner.ts'
 
@@ -16,7 +15,6 @@ export interface LogRetentionOptions {
   readonly config: Config
   readonly clock: BrokerClock
   readonly logger: Logger
-  readonly expiredArrivals?: ExpiredArrivals
 }
 
 export class LogRetention {
@@ -57,7 +55,7 @@ export class LogRetention {
   async #checkLog(log: PartitionLog): Promise<void> {
     if (!log.isUsable) return
     try {
-      await applyRetention(log, this.#options.clock.timeOfDay(), this.#options.expiredArrivals)
+      await applyRetention(log, this.#options.clock.timeOfDay())
     } catch (error) {
       const { topic, partition } = log
       if (log.isUsable) this.#logger.error({ topic, partition, err: error }, 'retention failed')

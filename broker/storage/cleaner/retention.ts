@@ -1,12 +1,11 @@
 /**
- * Decides which segments of a log have expired, by Apache Kafka's rules. Only whole segments are removed,
+ * Decides which segments of a log have expired, by Apache Kafka's rules and the age of segment-age.ts. Only whole segments are removed,
  * oldest first, up to the first one that must stay. Records above the high watermark always stay. Each
  * replica decides for itself.
  */
 import { ageMs, type DatedSegment, type PossibleTimes } from './segment-age.ts'
 import type { MissingRanges } from '../log/missing-ranges.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
-import type { ExpiredArrivals } from './expired-arrivals.ts'
 import { whenInMemory } from '../cold-reads.ts'
 
 /** What retention needs to know about a segment. */
@@ -122,20 +121,12 @@ function bytesOf(segments: readonly RetainedSegment[]): number {
  * Removes the segments that the topic's retention settings no longer keep. Resolves to the number of removed segments. Rejects
  * like PartitionLog.removeSegmentsBefore(). Leaves a log with tiered records to broker/bucket/tier/.
  */
-export async function applyRetention(
-  log: PartitionLog,
-  time: PossibleTimes,
-  arrivals?: ExpiredArrivals,
-): Promise<number> {
+export async function applyRetention(log: PartitionLog, time: PossibleTimes): Promise<number> {
   let removed = 0
   const due = await whenInMemory(() =>
     log.isUsable && !log.hasTieredRecords ? removals(retainedLog(log), rulesOf(log, time)) : [],
   )
-  for (const { beforeOffset, reason } of due) {
-    const start = log.logStartOffset
-    removed += await log.removeSegmentsBefore(beforeOffset, reason)
-    if (reason === 'retention.ms') arrivals?.noteDeletion(log, start, log.logStartOffset)
-  }
+  for (const { beforeOffset, reason } of due) removed += await log.removeSegmentsBefore(beforeOffset, reason)
   return removed
 }
 

@@ -3,7 +3,6 @@
  * that directory is offline, and the broker serves the others. A wrong configuration (the directory belongs to
  * another broker or cluster) stops the start, because continuing would do harm.
  */
-import { lstatSync, mkdirSync } from 'node:fs'
 import type { Logger } from '../../../common/runtime/logger.ts'
 import type { PieceQueue } from '../../../common/runtime/event-loop.ts'
 import { cannotOpen, DirectoryHealth } from '../directory-health.ts'
@@ -79,19 +78,6 @@ export async function takeOverDirectories(o: TakeOverOptions): Promise<TakenOver
     for (const { lock } of locked) lock.release()
     throw error
   }
-}
-
-/**
- * Makes the default log directory, and throws if another user has made it first. It lies in /tmp, where every user may
- * put a folder or a link, and could then read and replace the records.
- */
-export function claimDefaultDirectory(path: string): void {
-  mkdirSync(path, { recursive: true })
-  const { uid } = lstatSync(path)
-  if (uid === 0 || uid === process.getuid?.()) return
-  throw new Error(
-    `the default log directory ${path} belongs to another user (uid ${uid}). Set log.dirs in server.properties to a folder of your own`,
-  )
 }
 
 function lockAndRead(path: string, o: TakeOverOptions): DirectoryLock {

@@ -30,7 +30,7 @@ import { STORAGE_DESCRIPTORS } from '../../../common/runtime/descriptors.ts'
 import { pooledFiles } from '../file-pool.ts'
 import { type Files, nodeFiles } from '../files.ts'
 import { type LogToOpen, LogMoves, type OpenAt } from './log-moves.ts'
-import { claimDefaultDirectory, takeOverDirectories, unlessOffline } from './log-directories.ts'
+import { takeOverDirectories, unlessOffline } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
 import { readPartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
 import { isStaged, readStaged, stagedPath, stagingFolders } from './staged-logs.ts'
@@ -152,9 +152,7 @@ export class LogManager {
   }
 
   async #open(): Promise<void> {
-    const { dirs, config, clusterId, nodeId, knowsTopic, soleReplicas, lock } = this.#options
-    const isDefault = !config.isSet('log.dir') && (config.get('log.dirs') ?? []).length === 0
-    if (isDefault && this.#options.files === undefined) dirs.forEach(claimDefaultDirectory)
+    const { dirs, clusterId, nodeId, knowsTopic, soleReplicas, lock } = this.#options
     const { healths, directories } = await takeOverDirectories({
       dirs,
       clusterId,

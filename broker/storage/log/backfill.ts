@@ -112,6 +112,7 @@ export class Backfill {
       const isWanted = isWhole || log.missing.at(end - 1) !== undefined
       if (!isWanted || ![...old, next!].every((one) => log.segments().includes(one)))
         throw new SegmentsChangedError(`${log.directory} was truncated or trimmed during the copy`)
+      for (const segment of written) guard.run(() => segment.backdate(next!.writtenMs))
       epochs.merge(epochStarts)
       epochs.truncateStart(log.logStartOffset)
       await bounds.insert(old, written, snapshot)

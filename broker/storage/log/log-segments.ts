@@ -83,6 +83,12 @@ export class LogSegments {
     return Segment.create({ ...this.#optionsFor(baseOffset), state: CLEANED })
   }
 
+  /** Backdates the segments with records from `offset` on. */
+  backdate(offset: number, writtenMs: number): void {
+    const first = this.#all.findLastIndex(({ baseOffset }) => baseOffset <= offset)
+    for (const segment of this.#all.slice(Math.max(0, first))) segment.backdate(writtenMs)
+  }
+
   /** Returns the base offset of the segment that is active after a truncation to `offset`. */
   baseBelow(offset: number): number {
     return this.#all.findLast(({ baseOffset }) => baseOffset < offset)?.baseOffset ?? offset

@@ -33,6 +33,7 @@ import {
   readOrLeaveBatches,
   sizeOfBatches,
   type ReadResult,
+  segmentFor,
 } from './log-reader.ts'
 import { LogSegments } from './log-segments.ts'
 import { LogWriter } from './log-writer.ts'
@@ -493,9 +494,9 @@ export class PartitionLog {
    * log begins with the first batch, even if that begins before the log start offset: the leader's log may begin
    * inside that batch.
    *
-   * Rejects with CORRUPT_MESSAGE if a batch is damaged or begins before the end of this log.
+   * `writtenMs` is the source's `writtenMsAt`. Rejects with CORRUPT_MESSAGE if a batch is damaged or begins before the end of this log.
    */
-  async appendAsFollower(records: Buffer): Promise<void> {
+  async appendAsFollower(records: Buffer, writtenMs?: number): Promise<void> {
     this.#guard.mustBeUsable()
     this.#options.health.mustHaveSpace()
     const { nextOffset } = this.#writer
@@ -505,7 +506,13 @@ export class PartitionLog {
     if (first === undefined) return
     if (batches.some(isSealed)) await this.sealing.keepKeysOf(batches.filter(isSealed))
     if (first.baseOffset < nextOffset) await this.truncateFullyAndStartAt(first.baseOffset)
-    return this.#appendWithOffsets(batches)
+    await this.#appendWithOffsets(batches)
+    if (writtenMs !== undefined) this.#guard.run(() => this.#segments.backdate(first.baseOffset, writtenMs))
+  }
+
+  /** When the newest record of the segment with this offset arrived. */
+  writtenMsAt(offset: number): number {
+    return this.#guard.run(() => segmentFor(this.#segments.all, offset).writtenMs)
   }
 
   /**

@@ -112,7 +112,7 @@ export class Segment {
   /** When this process created or opened the segment, by the time of day and by the monotonic clock. */
   readonly #createdMs: number
   readonly #openedMs: number
-  readonly #modifiedMs: number
+  #writtenMs: number
   readonly #files: SegmentFiles
   readonly #indexes: SegmentIndexes
   readonly #checksums: ChecksumFile
@@ -162,7 +162,7 @@ export class Segment {
     this.#checksums = new ChecksumFile(this.#files, baseOffset)
     const found = isNew ? undefined : files.stat(this.path)
     this.#sizeBytes = found?.sizeBytes ?? 0
-    this.#modifiedMs = found?.modifiedMs ?? this.#createdMs
+    this.#writtenMs = found?.modifiedMs ?? this.#createdMs
     this.#isEndKnown = isNew
     this.#endOffset = baseOffset
     this.#maxTimestampOffset = baseOffset
@@ -294,7 +294,18 @@ export class Segment {
   get largestTimestamp(): number {
     if (this.maxTimestamp >= 0) return this.#maxTimestamp
     // Compaction can leave batches without records. Their headers still have the old timestamps.
-    return this.firstTimestamp < 0 ? this.#modifiedMs : this.firstTimestamp
+    return this.firstTimestamp < 0 ? this.#writtenMs : this.firstTimestamp
+  }
+
+  /** When the newest record arrived in the partition. The file keeps it as its time of modification. */
+  get writtenMs(): number {
+    return this.#writtenMs
+  }
+
+  /** For records that were copied from another segment. Otherwise each copy would get a whole retention again. */
+  backdate(writtenMs: number): void {
+    this.#options.files.setModified(this.path, writtenMs)
+    this.#writtenMs = writtenMs
   }
 
   get offsetIndexBytes(): number {
@@ -361,6 +372,7 @@ export class Segment {
   ): void {
     this.#recordGaps(batches)
     this.writeAhead(batches, aheadBytes, Infinity)
+    this.#writtenMs = this.#options.clock?.now() ?? 0
     this.#fresh ??= new FreshBytes()
     this.#fresh.add(this.#endOffset, this.openForMs)
     for (const batch of batches) this.#account(batch, limits.indexIntervalBytes)

@@ -9,7 +9,7 @@ import { offsetsIn, paragraphs, section, summaryOf, topicsTable } from './report
 import { type Consent, onAllNodes, type Site } from './site.ts'
 import type { Top } from '../../on-host/restore/bucket-jobs.ts'
 import { isoOf } from './moment.ts'
-import { isInternalTopic } from '../../../broker/metadata/topic-names.ts'
+import { isInternalTopic } from '../../../common/protocol/internal-topics.ts'
 
 const USUAL_REPLICAS = 3
 

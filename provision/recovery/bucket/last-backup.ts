@@ -1,6 +1,6 @@
 /** Keeps `destroy` from deleting records that the bucket lacks. */
 import { isWithoutBackup } from '../../../broker/bucket/left-out.ts'
-import { isInternalTopic } from '../../../broker/metadata/topic-names.ts'
+import { isInternalTopic } from '../../../common/protocol/internal-topics.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
 import { storageTopicsOf } from '../../plan/connect-rights.ts'
 import { CONNECT_USER } from '../../cluster-file/connectors.ts'

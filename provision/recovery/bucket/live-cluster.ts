@@ -1,6 +1,7 @@
 /** Fits a restored topic into a cluster that runs. */
 import { nodeOfBroker } from '../../../common/broker-ids.ts'
-import { checkNewTopicName, isInternalTopic } from '../../../broker/metadata/topic-names.ts'
+import { isInternalTopic } from '../../../common/protocol/internal-topics.ts'
+import { checkNewTopicName } from '../../../broker/metadata/topic-names.ts'
 import type { KafkaError } from '../../../common/protocol/errors.ts'
 import type { LiveCluster } from '../../on-host/restore/cluster-jobs.ts'
 import { UsageError } from '../../operator/provision-error.ts'

@@ -139,7 +139,7 @@ export function correctionsText({ aborted, lowered }: Corrections): string {
 export function retentionText({ keepRecords }: Consent): string {
   return keepRecords
     ? 'The records stay until you set retention.ms and retention.bytes again.'
-    : 'Retention deletes the records that have expired meanwhile. To prevent that: --keep-records'
+    : 'retention.ms counts from now, except for tiered records. To turn retention off: --keep-records'
 }
 
 export function refuseLosses(losses: readonly string[], { acceptLoss }: Pick<Consent, 'acceptLoss'>): void {

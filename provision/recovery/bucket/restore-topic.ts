@@ -1,6 +1,7 @@
 /** Brings a deleted topic back while the cluster runs (docs/design/restore.md). A topic that still exists gets a copy. */
 import { FINAL_UPLOADS_MS } from '../../../broker/bucket/backup.ts'
-import { isInternalTopic, plainName } from '../../../broker/metadata/topic-names.ts'
+import { isInternalTopic } from '../../../common/protocol/internal-topics.ts'
+import { plainName } from '../../../broker/metadata/topic-names.ts'
 import type { finishTopic, GroupsBack, LiveCluster } from '../../on-host/restore/cluster-jobs.ts'
 import { EXIT_CODES, type Outcome } from '../../operator/outcome.ts'
 import { tellNowAndThen } from '../../operator/progress.ts'

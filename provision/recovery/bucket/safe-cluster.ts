@@ -152,7 +152,8 @@ function expiryRemarks(
   nowMs: number,
 ): string[] {
   const ageMs = nowMs - (moment.point?.takenMs ?? (snapshot ? Date.parse(snapshot.takenAt) : nowMs))
-  const keptMs = 60_000 * Math.min(...brokers.map((one) => configOf(one).get('offsets.retention.minutes')))
+  const keptMs =
+    60_000 * Math.min(...brokers.map((one) => configOf(one).get('offsets.retention.minutes') ?? Infinity))
   if (ageMs < keptMs / 2) return []
   return [
     `GROUP OFFSETS MAY EXPIRE at the brokers' first check, by default after ten minutes. They are ${ageText(ageMs)} old, and a group without members keeps them for ${ageText(keptMs)}. Start the consumers before that check, or raise offsets.retention.minutes`,

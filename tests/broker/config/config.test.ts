@@ -1,5 +1,6 @@
 import { BROKER_KEYS } from '../../../broker/config/broker-keys.ts'
 import { type Config, loadConfig } from '../../../broker/config/config.ts'
+import { defaultLogDirectory } from '../../../broker/config/default-log-directory.ts'
 import { type ConfigValue, formatValue, type KeyRow, parseValue } from '../../../broker/config/key-row.ts'
 import { checkTopicConfigs } from '../../../broker/config/topic-config.ts'
 import { TOPIC_KEYS } from '../../../broker/config/topic-keys.ts'
@@ -76,7 +77,7 @@ describe('server.properties', () => {
   })
 
   test('log.dir is used unless log.dirs is given', () => {
-    expect(load().logDirs).toEqual(['/tmp/kafka-logs'])
+    expect(load().logDirs).toEqual([defaultLogDirectory()])
     expect(load({ 'log.dir': '/one' }).logDirs).toEqual(['/one'])
     expect(load({ 'log.dir': '/one', 'log.dirs': '/two, /three' }).logDirs).toEqual(['/two', '/three'])
   })

@@ -49,7 +49,7 @@ test('secrets show neither in descriptions nor in errors', () => {
   const secrets = new Map(keys.map((key) => [key, 'planted']))
   const config = load(Object.fromEntries(secrets))
   const shown = [
-    brokerEntries(config, { cluster: secrets, broker: secrets }),
+    brokerEntries(config, { cluster: secrets, broker: secrets }, 3),
     clusterEntries(secrets),
     config.warnings,
   ]

@@ -1,4 +1,5 @@
 import { loadConfig } from '../../../broker/config/config.ts'
+import { StateLimits } from '../../../broker/config/state-limits.ts'
 import { GroupCoordinator, OFFSETS_TOPIC } from '../../../broker/coordinator/group-coordinator.ts'
 import type { ListedGroup } from '../../../broker/coordinator/groups/group-shard.ts'
 import type { JoinReply } from '../../../broker/coordinator/groups/messages.ts'
@@ -6,6 +7,7 @@ import { partitionOfKey } from '../../../common/protocol/java-hash.ts'
 import { encodeEndMarker } from '../../../common/protocol/control-records.ts'
 import { encodeBatch } from '../../../common/protocol/record-codec.ts'
 import { BrokerClock } from '../../../common/runtime/broker-clock.ts'
+import { STATE_KINDS } from '../../../common/runtime/state-kinds.ts'
 import { silentLogger } from '../../../common/runtime/logger.ts'
 import { ImageSource, topicImage } from '../../support/image-source.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
@@ -17,27 +19,34 @@ const GROUP = 'readers'
 const ORDERS = topicImage('orders', 'orders-topic-id-12345A', 3)
 
 /** The group coordinators of two brokers that share the logs of `__consumer_offsets`. */
-function scene() {
+function scene(settings: Record<string, string> = { 'offsets.retention.minutes': '10080' }) {
   const logs = new StateLogs(OFFSETS_TOPIC, 2)
   const metadata = new ImageSource()
   const clock = new ManualClock()
   const offsetsTopic = topicImage(OFFSETS_TOPIC, 'offsets-topic-id-1234A', 2)
   metadata.setBrokers(1, 2)
   metadata.setTopics(offsetsTopic, ORDERS)
-  const config = loadConfig({ 'node.id': '1', 'log.dirs': '/nowhere', 'quorum.connect': 'embedded:/nowhere' })
+  const config = loadConfig({
+    'node.id': '1',
+    'log.dirs': '/nowhere',
+    'quorum.connect': 'embedded:/nowhere',
+    ...settings,
+  })
   const start = () => {
     const view = logs.broker()
+    const limits = new StateLimits({ config, clock, logger: silentLogger })
     const groups = new GroupCoordinator({
       config,
       replicas: view,
       metadata,
       clock: new BrokerClock(clock),
       logger: silentLogger,
+      limits,
       newUuid: () => 'uuid',
       createTopic: () => Promise.reject(new Error('it is there')),
     })
     groups.start()
-    return { view, groups }
+    return { view, groups, limits }
   }
   return { logs, metadata, clock, offsetsTopic, first: start(), second: start() }
 }
@@ -102,12 +111,13 @@ async function commit(
   memberId: string,
   offset: number,
   groupId = GROUP,
+  commitTimestampMs = 1,
 ): Promise<void> {
   const committed = {
     offset,
     leaderEpoch: 7,
     metadata: 'noted',
-    commitTimestampMs: 1,
+    commitTimestampMs,
     expireTimestampMs: -1,
     topicId: ORDERS.id,
   }
@@ -392,7 +402,40 @@ test('applies a commit marker that is written while the groups load', async () =
 const DAY_MS = 24 * 60 * 60 * 1000
 const CHECK_MS = 600_000
 
-test('deletes a group and its offsets a week after its last member left', async () => {
+describe('without offsets.retention.minutes', () => {
+  /** The group `N` has last committed N days ago. Returns the groups that a check keeps. */
+  async function kept(days: readonly number[], fitting: number): Promise<number[]> {
+    const commitAll = async ({ first, clock }: ReturnType<typeof scene>) => {
+      await lead(first)
+      for (const day of days) await commit(first.groups, '', 41, String(day), clock.now() - day * DAY_MS)
+    }
+    const roomy = scene({})
+    await commitAll(roomy)
+    roomy.clock.advance(1000)
+    const bytesOfOne = roomy.first.limits.all()[0]!.bytes / days.length
+    const heapBytes = Math.round((2 * (fitting + 0.5) * bytesOfOne) / STATE_KINDS.groups.heapShare)
+    const { first, clock } = scene({ 'state.limits.heap.bytes': String(heapBytes) })
+    await commitAll({ ...roomy, first, clock })
+    const timers = clock.pending
+    clock.advance(CHECK_MS)
+    await waitUntil(() => clock.pending >= timers, 'the check has ended')
+    return (await listed(first.groups)).map(({ id }) => Number(id)).sort((a, b) => a - b)
+  }
+
+  test('offsets stay for years', async () => {
+    expect(await kept([900, 100, 800], 3)).toEqual([100, 800, 900])
+  })
+
+  test('the oldest offsets make room while groups fill half of their share', async () => {
+    expect(await kept([900, 100, 800, 200], 2)).toEqual([100, 200])
+  })
+
+  test('offsets stay for a week in any case', async () => {
+    expect(await kept([1, 6, 8], 1)).toEqual([1, 6])
+  })
+})
+
+test('deletes a group and its offsets when its last member has left for offsets.retention.minutes', async () => {
   const { logs, clock, first, second } = scene()
   await lead(first)
   const memberId = await stableMember(first.groups, clock)

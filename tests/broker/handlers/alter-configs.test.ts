@@ -56,7 +56,7 @@ describe('AlterConfigs', () => {
     ['log.retention.bytes', '1000', false],
     ['log.cleanup.policy', 'compact', true],
     ['log.cleanup.policy', 'compact,delete', false],
-    ['min.insync.replicas', '2', true],
+    ['min.insync.replicas', '3', true],
     ['log.flush.interval.messages', '1', true],
     ['unclean.leader.election.enable', 'true', false],
   ])('keeps %s=%s of the brokers only if that protects records: %s', async (key, value, isKept) => {

@@ -20,7 +20,7 @@ describe.each([
   ['where consumers may read from followers', settings, true],
   ['where they read from leaders', {}, false],
 ])('%s', (_where, with_, isToldAtOnce) => {
-  const broker = useBroker({ settings: with_ })
+  const broker = useBroker({ settings: { 'min.insync.replicas': '1', ...with_ } })
 
   /** A follower that has the only record. Its last response had the high watermark 0. */
   async function follow(name: string) {

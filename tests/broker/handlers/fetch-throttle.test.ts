@@ -10,7 +10,7 @@ import { batchOfTexts, textsIn } from '../../support/records.ts'
 import { useBroker } from '../../support/use-broker.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
-const broker = useBroker({ perTest: true })
+const broker = useBroker({ perTest: true, settings: { 'min.insync.replicas': '1' } })
 const FOLLOWER = 2
 let clock: ManualClock
 let throttle: ReplicationThrottle

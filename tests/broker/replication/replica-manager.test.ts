@@ -146,7 +146,7 @@ describe('sets a log aside instead of deleting it if', () => {
 })
 
 test('goes on serving the only in-sync replica if the assignment names other brokers', async () => {
-  const { id } = await parts.createTopic('orders')
+  const { id } = await parts.createTopic('orders', 1, { 'min.insync.replicas': '1' })
   await append('orders', ['precious'])
   await parts.metadata.commit(
     [],

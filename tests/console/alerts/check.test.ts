@@ -39,7 +39,7 @@ test.each([
   [{ 'group-still': { behind: '5m' } }, 'alerts.rules.group-still.behind is only for the rule group-late.'],
   [
     { 'node-gone': { except: ['a'] } },
-    'alerts.rules.node-gone.except is only for the rules about groups, and for clients-refused, clients-throttled and records-expired.',
+    'alerts.rules.node-gone.except is only for the rules about groups, and for clients-refused and clients-throttled.',
   ],
 ])('the rule %j', (rules, message) => {
   expect(messagesOf({ rules })).toEqual([expect.stringContaining(message)])

@@ -71,6 +71,22 @@ describe('a stopped group with 94 unread records', () => {
     expect(scene.found).toEqual([])
   })
 
+  test('is stalled for a week, is then no longer watched, and counts again when it returns', async () => {
+    const scene = await stopped()
+    await scene.pass(100)
+    const stall = scene.finding('group-still')
+    const after = async (hours: number) => {
+      scene.skip(hours * HOUR_MS)
+      await scene.pass(100)
+      return [scene.found, scene.watch.isGone(stall)]
+    }
+    expect(await after(167)).toEqual([['group-still'], false])
+    expect(await after(1)).toEqual([[], true])
+    expect(scene.watch.canSee(stall)).toBe(false)
+    scene.setGroups(group('billing', { committed: 10, lag: 94 }))
+    expect(await after(0)).toEqual([['group-still'], false])
+  })
+
   test('is not also stalled once they are deleted', async () => {
     const scene = await stopped({ lag: 0, startBefore: 104 })
     await scene.pass(100)

@@ -116,7 +116,6 @@ const REFUSED = {
   quietMs: 0,
   mayBeOver: false,
 }
-const EXPIRED = { topic: 'orders', timestamp: 0, retentionMs: 1, address: '10.0.4.7' }
 const OPENED = { '/config/brokers/2': encodeConfigs(new Map([['security.optional.listeners', 'CLIENTS']])) }
 const LISTENING = {
   '/brokers/ids/3': encodeBroker({
@@ -1010,7 +1009,6 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     withSymptoms([], 0, 0, { recent: [REFUSED] }),
     { command: expect.stringContaining('access shop read Group:a') },
   ],
-  ['records-expired', withSymptoms([], 0, 0, { expired: [EXPIRED] }), { severity: 'warning' }],
 ]
 
 test.each([

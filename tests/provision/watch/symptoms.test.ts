@@ -182,26 +182,6 @@ describe('lasting refusals', () => {
   )
 
   test(
-    'timestamps in seconds',
-    async () => {
-      const topics = {
-        stamped: { 'message.timestamp.type': 'LogAppendTime' },
-        'app-changelog': {},
-        clicks: {},
-      }
-      for (const [topic, configs] of Object.entries(topics)) {
-        await admin.createTopic(topic, { replicationFactor: 1, configs })
-        const write = () => admin.produce(topic, 0, ['a'], { timestamp: 1_800_000_000 })
-        await waitUntil(async () => (await write()) === 'NONE', 'a write', PATIENCE_MS)
-      }
-      expect(await problemsOf(async () => {}, 'records-expired')).toMatchObject([
-        { about: 'clicks', cause: expect.stringMatching(/user "admin".*1970-01-21.*7 days.*not in seconds/) },
-      ])
-    },
-    PATIENCE_MS,
-  )
-
-  test(
     'a quota that stops a client',
     async () => {
       const setLimit = (limit: number | null) =>

@@ -27,6 +27,7 @@ export const TIERED = { 'remote.storage.enable': 'true', 'local.retention.ms': '
 export const folderFor = tempFolder()
 
 const SETTINGS = {
+  'min.insync.replicas': '1',
   'bucket.url': 's3://bucket/prod',
   'bucket.backup.interval.ms': '100',
   'bucket.grace.ms': '0',

@@ -266,15 +266,22 @@ describe('retention', () => {
     expect((await t.fetch(0)).error).toBe('OFFSET_OUT_OF_RANGE')
   })
 
-  tieredTest('retention.ms removes old segments from the bucket', {}, async (t) => {
-    await t.tier(['old'], { timestamp: Date.now() - 2 * HOUR_MS })
-    await t.tier(['new'])
-    await t.set({ 'retention.ms': String(HOUR_MS) })
-    await t.reaches(EARLIEST, 1)
-    expect(await t.read(1)).toEqual(['new'])
-    await t.set({ 'retention.ms': '1' })
-    await waitUntil(() => t.logKeys().length === 0, 'the bucket is empty')
-  })
+  tieredTest(
+    'retention.ms removes segments from the bucket, and counts from their arrival',
+    {},
+    async (t) => {
+      for (const value of 'abc') await t.tier([value], { timestamp: Date.now() - 2 * HOUR_MS })
+      // The size shows that retention has run.
+      await t.set({
+        'retention.ms': String(HOUR_MS),
+        'retention.bytes': String(2 * batchOfTexts(['a']).length),
+      })
+      await t.reaches(EARLIEST, 1)
+      expect(await t.read(1)).toEqual(['b', 'c'])
+      await t.set({ 'retention.ms': '1' })
+      await waitUntil(() => t.logKeys().length === 0, 'the bucket is empty')
+    },
+  )
 
   tieredTest(
     'local.retention.bytes keeps the end on disk',

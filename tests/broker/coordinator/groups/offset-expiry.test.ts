@@ -1,6 +1,6 @@
 /** Apache Kafka's rules for the expiry of committed offsets (KIP-211), one by one. */
 import type { RetentionStart } from '../../../../broker/coordinator/groups/group-machine.ts'
-import { expiredOffsets } from '../../../../broker/coordinator/groups/offset-expiry.ts'
+import { expiryOf } from '../../../../broker/coordinator/groups/offset-expiry.ts'
 import { CommittedOffsets } from '../../../../broker/coordinator/groups/offsets.ts'
 import { ZERO_UUID } from '../../../../common/protocol/schema.ts'
 
@@ -34,7 +34,7 @@ function expired(
   nowMs: number,
 ): string[] {
   const group = { retentionStart, isSubscribedTo: (topic: string) => reads.includes(topic) }
-  return expiredOffsets(offsetsOf(commits), group, RETENTION_MS, nowMs).map(
+  return expiryOf(offsetsOf(commits), group, RETENTION_MS, nowMs).expired.map(
     ({ topic, partition }) => `${topic}-${partition}`,
   )
 }
@@ -76,7 +76,7 @@ test('an offset does not expire while a transaction is about to replace it', () 
   const offsets = offsetsOf(TWO)
   const settle = offsets.pending.of(7).expect([{ topic: 'a', partition: 0 }])
   const group = { retentionStart: 'commit', isSubscribedTo: () => false } as const
-  expect(expiredOffsets(offsets, group, RETENTION_MS, 9999)).toEqual([{ topic: 'b', partition: 1 }])
+  expect(expiryOf(offsets, group, RETENTION_MS, 9999).expired).toEqual([{ topic: 'b', partition: 1 }])
   settle()
-  expect(expiredOffsets(offsets, group, RETENTION_MS, 9999)).toHaveLength(2)
+  expect(expiryOf(offsets, group, RETENTION_MS, 9999).expired).toHaveLength(2)
 })

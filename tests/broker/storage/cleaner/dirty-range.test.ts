@@ -31,6 +31,7 @@ function segmentAt(baseOffset: number, more: Partial<CompactedSegment> = {}): Co
     timeIndexBytes: 12,
     firstTimestamp: NOW - 1000 + baseOffset,
     largestTimestamp: NOW - 1000 + baseOffset + 9,
+    writtenMs: 0,
     openForMs: 1000 - baseOffset,
     ...more,
   }

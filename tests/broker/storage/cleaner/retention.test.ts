@@ -13,6 +13,7 @@ function logOf(agesMs: readonly number[], more: Partial<RetainedLog> = {}): Reta
     baseOffset: index * 10,
     sizeBytes: 100,
     largestTimestamp: NOW - ageMs,
+    writtenMs: NOW - ageMs,
     openForMs: ageMs,
   }))
   const logEndOffset = agesMs.length * 10
@@ -30,6 +31,20 @@ const rules = (more: Partial<RetentionRules>): RetentionRules => ({
 test('removes a segment when its newest record is older than retention.ms', () => {
   expect(removals(logOf([500, 101, 100, 5]), rules({ retentionMs: 100 }))).toEqual([
     { beforeOffset: 20, segments: 2, bytes: 200, reason: 'retention.ms' },
+  ])
+})
+
+test('keeps old records for retention.ms after their arrival', () => {
+  const segments = logOf([500, 101, 100]).segments.map((segment) => ({ ...segment, largestTimestamp: 0 }))
+  expect(removals(logOf([0, 0, 0], { segments }), rules({ retentionMs: 100 }))).toMatchObject([
+    { beforeOffset: 20 },
+  ])
+})
+
+test('a file with a time in the future expires with the segment after it', () => {
+  const segments = logOf([500, 101, 5]).segments.map((segment) => ({ ...segment, writtenMs: NOW + DAY }))
+  expect(removals(logOf([0, 0, 0], { segments }), rules({ retentionMs: 100 }))).toMatchObject([
+    { beforeOffset: 10 },
   ])
 })
 
@@ -136,6 +151,7 @@ test('while the clock is in doubt, records with the right time are no older than
     baseOffset: index * 10,
     sizeBytes: 100,
     largestTimestamp: NOW - ageMs,
+    writtenMs: NOW - ageMs,
     openForMs: 60,
   }))
   const log = { segments, logStartOffset: 0, logEndOffset: 30, highWatermark: 30 }
