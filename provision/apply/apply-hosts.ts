@@ -18,6 +18,7 @@ import { BROKER_UNIT } from '../commands/host-layout.ts'
 import { plannedHosts, type HostsOptions } from './planned-hosts.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { deletedUsersOn } from '../applied/managed.ts'
 import type { AppliedRun } from '../applied/record.ts'
 import type { Undone } from '../applied/undone.ts'
 import { RecordedRun, whileRecorded } from './recorded-run.ts'
@@ -57,6 +58,8 @@ export interface ProvisionHostsResult {
   readonly restarted: readonly UnitOnNode[]
   /** Users, topics and secrets that differ from cluster.yaml, and are left to the operator. */
   readonly remarks: readonly string[]
+  /** Users that have just left cluster.yaml, and still have permissions, if there are any. */
+  readonly deletedUsers?: readonly string[]
   /** Why changes of companions have failed, if any have. The cluster itself is complete. */
   readonly serviceFailures?: readonly { readonly service: string; readonly message: string }[]
   /** The messages of Connect among them. */
@@ -124,6 +127,7 @@ export async function provisionHosts(
         throw new ProvisionError('a new cluster needs all of its hosts. Nothing was changed.')
       const risks = risksOf(hosts, look, settingsOf(target), back)
       for (const risk of risks) options.progress.line(`  ${riskLine(risk)}`)
+      const deletedUsers = await deletedUsersOn(hosts[0]!, settingsOf(target), look.view?.image)
       run.applies()
       const serviceFailures: { service: string; message: string }[] = []
       const onCompanionFailure = (service: string, message: string): void =>
@@ -159,6 +163,7 @@ export async function provisionHosts(
           ...unencrypted(hosts, target),
           ...ofIssuers,
         ],
+        ...(deletedUsers.length > 0 && { deletedUsers }),
         ...(serviceFailures.length > 0 && { serviceFailures }),
         ...(connectFailures.length > 0 && { connectFailures }),
       }

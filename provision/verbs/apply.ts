@@ -1,4 +1,6 @@
 /** `apply` creates the cluster, or changes only what differs from its description. It also runs if no command is named. */
+import { listed } from '../../common/runtime/words.ts'
+import { quote } from '../commands/shell.ts'
 import { extraPortsLines } from '../cluster-file/processes.ts'
 import { CONSOLE_UNIT } from '../commands/host-layout.ts'
 import { DOCKER_HOST } from '../local/listen-for-others.ts'
@@ -55,10 +57,10 @@ function provisioned(result: ProvisionHostsResult): Outcome {
   const changed = result.changes.length + result.started.length + result.restarted.length
   const changes = result.changes.map(({ node, step, what }) => `  node ${node}, ${step}: ${what}`)
   const counts = `${result.changes.length} changed, ${result.started.length} started, ${result.restarted.length} restarted`
-  const { serviceFailures = [] } = result
+  const { serviceFailures = [], deletedUsers = [] } = result
   const failed = serviceFailures.map(({ message }) => `  ${message}`)
   const atStake = [...new Set(serviceFailures.map(({ service }) => companionNamed(service)!.atStake))]
-  const ok = failed.length === 0
+  const ok = failed.length + deletedUsers.length === 0
   return {
     exitCode: ok ? EXIT_CODES.done : EXIT_CODES.failed,
     text: [
@@ -70,15 +72,25 @@ function provisioned(result: ProvisionHostsResult): Outcome {
       ...(result.changes.some(({ what }) => what === `started ${CONSOLE_UNIT}`)
         ? ['\nTo open the web UI of the cluster: npm run provision -- ui']
         : []),
-      ...(ok
+      ...(failed.length === 0
         ? []
         : [
             `\nThe cluster runs, but ${atStake.join(' and ')} may not work as cluster.yaml says. Fix this, and apply again:`,
             ...failed,
           ]),
+      ...deletedLines(deletedUsers),
     ].join('\n'),
     json: { ok, ...result, changed },
   }
+}
+
+function deletedLines(users: readonly string[]): string[] {
+  if (users.length === 0) return []
+  return [
+    `\nThese users were deleted from cluster.yaml, but still have their permissions: ${listed(users)}. To revoke them:`,
+    ...users.map((name) => `  npm run provision -- remove-user ${quote(name)}`),
+    'To keep them outside of the file, apply again.',
+  ]
 }
 
 function addedLines({ addedBrokers = [], processes }: ProvisionHostsResult): string[] {

@@ -1,4 +1,6 @@
 /** The provision that CI runs for each commit. three-hosts.test.ts has the refusals and the faults. */
+import { apply } from '../../provision/verbs/apply.ts'
+import { access, removeUser } from '../../provision/verbs/users.ts'
 import { describeWith } from '../support/requires.ts'
 import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
 
@@ -18,6 +20,28 @@ await describeWith(hostsWithEtcd, 'three new hosts', (needed) => {
     await used.ledger.write(100)
     expect(used.ledger.acknowledged).toHaveLength(100)
     expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
+  })
+
+  test('fail once if a user is deleted from the file, and keeps its permissions', async () => {
+    const { keys } = used.trial
+    const applyWith = async (users: object) => {
+      used.trial.keys = { ...keys, users: { admin: { admin: true }, ...users } }
+      await used.trial.writeClusterFile()
+      return apply.perform(await used.trial.placeOfFile(), {})
+    }
+    await applyWith({ shop: { read: ['orders'] }, crm: { read: ['orders'] } })
+    expect(await applyWith({})).toMatchObject({
+      exitCode: 1,
+      text: expect.stringContaining('To revoke them:\n  npm run provision -- remove-user '),
+    })
+    await removeUser.perform(await used.trial.placeOfFile(), {}, ['shop'])
+    expect(await applyWith({})).toMatchObject({
+      exitCode: 0,
+      json: { remarks: expect.arrayContaining([expect.stringMatching(/^user crm is not in/)]) },
+    })
+    expect(
+      (await access.perform(await used.trial.placeOfFile(), {}, ['crm', 'read', 'orders'])).text,
+    ).toMatch(/^yes/)
   })
 
   test('let the services into the folder of the kit, also on the hardened one', async () => {

@@ -72,13 +72,12 @@ test.each([
   expect(await attempt(words)).toMatchObject({ exitCode, stderr: expect.stringContaining(reason) })
 })
 
-test('add-user keeps comments, creates the topic, and the user writes and consumes in a group', async () => {
+test('add-user keeps comments, and the user creates the topic, writes, and consumes in a group', async () => {
   appendFileSync(usersFile, '# The end.\n')
   const before = readFileSync(usersFile, 'utf8')
   shop = JSON.parse(await run('add-user shop --write orders --read orders,pay-* --json')) as Credentials
   passwords.push(shop.password!)
-  expect(await seenAtEachBroker(shop)).toEqual(['orders', 'orders', 'orders'])
-  const line = '  shop: { write: [orders], read: [orders, "pay-*"] }\n'
+  const line = '  shop: { write: [orders], read: [orders, "pay-*"], create: [orders] }\n'
   expect(readFileSync(usersFile, 'utf8')).toBe(before.replace('# The end', `${line}# The end`))
   const [producer, consumer] = [
     clientOf(shop).producer(),
@@ -92,6 +91,7 @@ test('add-user keeps comments, creates the topic, and the user writes and consum
     const { promise, resolve } = Promise.withResolvers<string>()
     await consumer.run({ eachMessage: async ({ message }) => resolve(String(message.value)) })
     expect(await promise).toBe('one')
+    expect(await seenAtEachBroker(shop)).toEqual(['orders', 'orders', 'orders'])
   } finally {
     await Promise.all([producer.disconnect(), consumer.disconnect()])
   }
