@@ -4,5 +4,7 @@
 export const REPEATED = '__brokerkit.repeated'
 /** The row is from a snapshot, and other rows may have its key. */
 export const SHARED_KEY = '__brokerkit.shared.key'
+/** The table was truncated before this event, and no user has dealt with that. The value is a number that grows with each truncation. */
+export const TRUNCATED = '__brokerkit.truncated'
 /** Releases up to 0.6 have stored such events. They have a placeholder, and the row's delete or a snapshot follows. */
 export const SUPERSEDED = '__brokerkit.superseded'

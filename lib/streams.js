@@ -610,6 +610,7 @@ var import_node_util3 = __toESM(require_node_util(), 1);
 init_node_20();
 var REPEATED = "__brokerkit.repeated";
 var SHARED_KEY = "__brokerkit.shared.key";
+var TRUNCATED = "__brokerkit.truncated";
 var SUPERSEDED = "__brokerkit.superseded";
 
 // streams/change-events.ts
@@ -1093,6 +1094,23 @@ function withAllColumns(newest, next, isStream) {
     };
   };
 }
+var untilTruncated = (context) => (record) => {
+  const header = record.headers.find(({ key }) => key === TRUNCATED);
+  if (header) {
+    const { topic, offset } = context.place();
+    const [passed, number] = [
+      context.mark(`truncated:${hashOf([topic]).slice(0, 5)}`),
+      Number(String(header.value))
+    ];
+    if (passed.value < number && offset > 0)
+      context.refuse(
+        `The table of topic ${topic} was truncated in the database, and its rows got no deletes, so the results would be wrong. If the topic is not compacted, first convert it, as the connector's status says. ${refillAdvice(tableOfTopic(topic))} Then reset this application with kafka-streams-application-reset.`,
+        `${topic} ${number}`
+      );
+    passed.value = Math.max(passed.value, number);
+  }
+  context.forward(record);
+};
 function fits(value, row, absent) {
   return value === null || value !== void 0 && Object.keys(row).every((name) => name in absent);
 }
@@ -4156,7 +4174,7 @@ var StreamsBuilder = class {
     });
     if (!events) return flow;
     const keys = table ? [] : [keysLayout(topics[0], settings.store)];
-    const operator = withAllColumns(newest, table ? passOn : withoutRepeats(topics, keys[0]), !table);
+    const operator = withAllColumns(newest, table ? untilTruncated : withoutRepeats(topics, keys[0]), !table);
     const rows = {
       // The step takes no number, because the numbers of later steps are in the names of their topics.
       ...step(withTraits(flow, { operation: "CAPTURED" }), `${flow.node.plan.name}-rows`, operator, keys),
@@ -4279,7 +4297,7 @@ function withResetAdvice(error, advice) {
 }
 function messageOf(error, applicationId) {
   if (error instanceof import_api2.NoPositionError)
-    return `${error.text.replace(/ Seek to .*/, "")} Records were deleted before the application had read them, or the topic was recreated. To continue without them, set auto.offset.reset to earliest.`;
+    return `${error.text.replace(/ Seek to .*/, "")} Records were deleted before the application had read them, or the topic was recreated. To continue without them, set consumer.auto.offset.reset to earliest.`;
   if (error.error === "INCONSISTENT_GROUP_PROTOCOL")
     return `Group ${applicationId} has members of another kind, such as Java's Kafka Streams. Stop them first, or choose another application.id. A stopped Java process stays in the group for its session.timeout.ms, 45 s by default.`;
   if (error.error.endsWith("AUTHORIZATION_FAILED"))
@@ -5304,7 +5322,7 @@ async function settingsOf2(config, topology) {
   const given = [new import_api7.ClientProperties(keys), ...properties ? [properties] : []];
   for (const one of given) await one.resolve(process.env);
   const known = /* @__PURE__ */ new Set();
-  const read2 = (key) => known.add(key) && (given[0].text(key) ?? given[1]?.text(key));
+  const read2 = (key) => known.add(key) && (given[0].text(key) ?? (key === "auto.offset.reset" ? void 0 : given[1]?.text(key)));
   const own = new Prefixed(read2);
   const names = given.flatMap((one) => one.keys());
   const applicationId = own.text("application.id") ?? "";
@@ -5393,8 +5411,8 @@ If all is well, add ${token} to accept.warnings to end this warning.`);
   };
 }
 function refuserWithout(accepted) {
-  return (message) => {
-    const token = tokenOf([message]);
+  return (message, subject = message) => {
+    const token = tokenOf([subject]);
     if (!accepted.includes(token))
       throw new StreamsError(`${message}
 To run it as it is, add ${token} to accept.warnings.`);
@@ -7440,6 +7458,10 @@ var Task = class {
       },
       countUnmatched: () => void host.badRecords.countUnmatched(name),
       warn: (message, subject = message) => (host.warn ?? ((text2) => host.badRecords.warn(text2)))(`Step ${name} ${message}`, name + subject),
+      refuse: (message, subject) => {
+        if (host.refuse === void 0) throw new StreamsError(message);
+        host.refuse(message, subject);
+      },
       skipsFailures: host.badRecords.skipsFailures,
       fail: (error) => this.#fail(`Step ${name}`, error),
       defer: (portion) => void this.#deferred.set(portion, this.#turnMs),
@@ -8693,6 +8715,7 @@ var TaskSet = class {
       maxAheadMs: settings.maxAheadMs,
       badRecords,
       warn: settings.warnUntilAccepted,
+      refuse: settings.refuseUntilAccepted,
       placements: /* @__PURE__ */ new Map(),
       maxRecordBytes: writer.producer.settings.maxRequestBytes - RECORD_OVERHEAD_BYTES,
       globals: new TaskState(

@@ -6,7 +6,7 @@ import { deleteRecords } from '../../client/admin/records.ts'
 import type { Cluster } from '../../client/cluster.ts'
 import { newTopicOf } from '../config/topic-rules.ts'
 import type { ConnectRecord, TopicPartition } from '../plugin/data.ts'
-import type { KeyPreview, SourceTopics, TopicFacts } from '../plugin/plugins.ts'
+import type { KeyPreview, SourceTopics, TopicFacts, TopicSize } from '../plugin/plugins.ts'
 import type { Properties } from '../plugin/settings.ts'
 import { ensureTopic } from '../store/ensure-topic.ts'
 import { hasSample, sampleOf } from './sample-key.ts'
@@ -38,20 +38,26 @@ export class TaskTopics implements SourceTopics {
   }
 
   async describe(names: readonly string[]): Promise<TopicFacts[]> {
-    const existing = await this.#existing(names)
+    const existing = await this.sizes(names)
     const cleanups = await cleanupOf(
       this.#admin,
-      existing.map(({ name }) => name!),
+      existing.map(({ name }) => name),
     )
     return existing
-      .filter(({ name }) => cleanups.has(name!))
-      .map(({ name, topicId, partitions }) => ({
-        name: name!,
-        id: topicId,
-        partitions: partitions.length,
-        cleanup: cleanups.get(name!),
-        isCleanupChosen: this.#isCleanupChosen(name!),
+      .filter(({ name }) => cleanups.has(name))
+      .map((size) => ({
+        ...size,
+        cleanup: cleanups.get(size.name),
+        isCleanupChosen: this.#isCleanupChosen(size.name),
       }))
+  }
+
+  async sizes(names: readonly string[]): Promise<TopicSize[]> {
+    return (await this.#existing(names)).map(({ name, topicId, partitions }) => ({
+      name: name!,
+      id: topicId,
+      partitions: partitions.length,
+    }))
   }
 
   async filled(names: readonly string[]): Promise<string[]> {

@@ -1,7 +1,7 @@
 /** Where a topology starts: the topics that it reads. */
-import { type Newest, withAllColumns, withoutRepeats } from '../operators/captured-rows.ts'
+import { type Newest, untilTruncated, withAllColumns, withoutRepeats } from '../operators/captured-rows.ts'
 import { columnTypeCheck } from '../operators/column-types.ts'
-import { type Flow, passOn, read, repartition, type Settings, step, withTraits } from '../operators/flow.ts'
+import { type Flow, read, repartition, type Settings, step, withTraits } from '../operators/flow.ts'
 import { type Table, tableOf } from '../operators/tables.ts'
 import { synchronous } from '../operators/user-functions.ts'
 import { around, capturedKey, type Serde } from '../serdes.ts'
@@ -111,7 +111,7 @@ export class StreamsBuilder {
     })
     if (!events) return flow
     const keys = table ? [] : [keysLayout(topics[0]!, settings.store)]
-    const operator = withAllColumns(newest, table ? passOn : withoutRepeats(topics, keys[0]!), !table)
+    const operator = withAllColumns(newest, table ? untilTruncated : withoutRepeats(topics, keys[0]!), !table)
     // The converter's bytes have chosen the partitions. They include the key's schema, so no other step could find a key there.
     const rows = {
       // The step takes no number, because the numbers of later steps are in the names of their topics.

@@ -1,9 +1,10 @@
 /** The first step behind a captured topic. It keeps a migration from changing results. */
 import { isDeepStrictEqual } from 'node:util'
 
-import { REPEATED, SHARED_KEY, SUPERSEDED } from '../../common/change-headers.ts'
+import { REPEATED, SHARED_KEY, SUPERSEDED, TRUNCATED } from '../../common/change-headers.ts'
 import { type Fields, snapshotRows } from '../change-events.ts'
 import type { Place } from '../errors.ts'
+import { refillAdvice, tableOfTopic } from '../reset-advice.ts'
 import { shown } from '../serdes.ts'
 import type { Layout } from '../stores/layouts.ts'
 import { hashOf } from '../topology/lineage.ts'
@@ -46,6 +47,25 @@ export function withAllColumns(newest: Newest, next: Operator, isStream: boolean
       forward(record)
     }
   }
+}
+
+/** Stops a table that has rows from before a TRUNCATE, because those get no deletes. */
+export const untilTruncated: Operator = (context) => (record) => {
+  const header = record.headers.find(({ key }) => key === TRUNCATED)
+  if (header) {
+    const { topic, offset } = context.place()!
+    const [passed, number] = [
+      context.mark(`truncated:${hashOf([topic]).slice(0, 5)}`),
+      Number(String(header.value)),
+    ]
+    if (passed.value < number && offset > 0)
+      context.refuse(
+        `The table of topic ${topic} was truncated in the database, and its rows got no deletes, so the results would be wrong. If the topic is not compacted, first convert it, as the connector's status says. ${refillAdvice(tableOfTopic(topic))} Then reset this application with kafka-streams-application-reset.`,
+        `${topic} ${number}`,
+      )
+    passed.value = Math.max(passed.value, number)
+  }
+  context.forward(record)
 }
 
 /** After a rename, the row has its value under the former name, and a default would be wrong. */

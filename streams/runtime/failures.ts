@@ -25,7 +25,7 @@ export function withResetAdvice(error: unknown, advice: string): unknown {
 
 function messageOf(error: KafkaError, applicationId: string): string | undefined {
   if (error instanceof NoPositionError)
-    return `${error.text.replace(/ Seek to .*/, '')} Records were deleted before the application had read them, or the topic was recreated. To continue without them, set auto.offset.reset to earliest.`
+    return `${error.text.replace(/ Seek to .*/, '')} Records were deleted before the application had read them, or the topic was recreated. To continue without them, set consumer.auto.offset.reset to earliest.`
   if (error.error === 'INCONSISTENT_GROUP_PROTOCOL')
     return `Group ${applicationId} has members of another kind, such as Java's Kafka Streams. Stop them first, or choose another application.id. A stopped Java process stays in the group for its session.timeout.ms, 45 s by default.`
   if (error.error.endsWith('AUTHORIZATION_FAILED'))

@@ -111,8 +111,9 @@ export async function settingsOf(config: StreamsConfig, topology: Topology) {
   const given = [new ClientProperties(keys as Record<string, string>), ...(properties ? [properties] : [])]
   for (const one of given) await one.resolve(process.env)
   const known = new Set<string>()
+  // A client's file has auto.offset.reset for new groups. Here it would also skip the input that retention has deleted.
   const read = (key: string): string | undefined =>
-    known.add(key) && (given[0]!.text(key) ?? given[1]?.text(key))
+    known.add(key) && (given[0]!.text(key) ?? (key === 'auto.offset.reset' ? undefined : given[1]?.text(key)))
   const own = new Prefixed(read)
   const names = given.flatMap((one) => one.keys())
 
@@ -209,9 +210,9 @@ function warnerWithout(accepted: readonly string[], warn: (message: string) => v
   }
 }
 
-function refuserWithout(accepted: readonly string[]): (message: string) => void {
-  return (message) => {
-    const token = tokenOf([message])
+function refuserWithout(accepted: readonly string[]): (message: string, subject?: string) => void {
+  return (message, subject = message) => {
+    const token = tokenOf([subject])
     if (!accepted.includes(token))
       throw new StreamsError(`${message}\nTo run it as it is, add ${token} to accept.warnings.`)
   }

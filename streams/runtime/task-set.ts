@@ -96,6 +96,7 @@ export class TaskSet {
       maxAheadMs: settings.maxAheadMs,
       badRecords,
       warn: settings.warnUntilAccepted,
+      refuse: settings.refuseUntilAccepted,
       placements: new Map(),
       maxRecordBytes: writer.producer.settings.maxRequestBytes - RECORD_OVERHEAD_BYTES,
       globals: new TaskState(

@@ -32,6 +32,8 @@ export interface TaskHost {
   readonly badRecords: BadRecords
   /** Gets the warnings of steps. Without it, `badRecords` does. */
   readonly warn?: (message: string, subject: string) => void
+  /** Throws, unless the user has accepted the subject. Without it, nothing is accepted. */
+  readonly refuse?: (message: string, subject: string) => void
   nowMs(): number
   partitionCount(topic: string): number
   /** By the latest metadata. An outdated epoch can only cause a needless restore. */

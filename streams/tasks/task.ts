@@ -531,6 +531,10 @@ export class Task implements StoreOwner {
       countUnmatched: () => void host.badRecords.countUnmatched(name),
       warn: (message, subject = message) =>
         (host.warn ?? ((text) => host.badRecords.warn(text)))(`Step ${name} ${message}`, name + subject),
+      refuse: (message, subject) => {
+        if (host.refuse === undefined) throw new StreamsError(message)
+        host.refuse(message, subject)
+      },
       skipsFailures: host.badRecords.skipsFailures,
       fail: (error) => this.#fail(`Step ${name}`, error),
       defer: (portion) => void this.#deferred.set(portion, this.#turnMs),

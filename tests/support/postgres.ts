@@ -80,7 +80,7 @@ export class PostgresServer {
       port: this.port,
       unix_socket_directories: '',
       wal_level: 'logical',
-      max_replication_slots: 100,
+      max_replication_slots: 200,
       timezone: 'UTC',
       ssl: this.#options.tls !== undefined,
       // A killed process loses nothing that it has written.

@@ -64,3 +64,7 @@ export function withAdvice(cause: Error & { code?: string }, settings: Settings)
   const message = `Reading Postgres at ${where} failed: ${cause.message || cause.code}. ${advice}`.trim()
   return Object.assign(new CaptureError(message, { cause }), { isLasting: LASTING.test(cause.code ?? '') })
 }
+
+export function compactionAdvice(topic: string): string {
+  return `Run kafka-configs --bootstrap-server BROKER --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],retention.ms=-1,retention.bytes=-1,delete.retention.ms=604800000'. Compaction then deletes all but the last event of each row.`
+}

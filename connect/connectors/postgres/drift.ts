@@ -1,5 +1,5 @@
 /** Drift is a change of a table that no event shows. This decides whether the task repairs it, warns of it, or fails. */
-import { CaptureError } from './advice.ts'
+import { CaptureError, compactionAdvice } from './advice.ts'
 import { type Context, isInSnapshots, ON_DRIFT } from './settings.ts'
 import type { Shape } from './shapes.ts'
 import type { TableState, TableStates } from './table-states.ts'
@@ -7,6 +7,9 @@ import type { TableState, TableStates } from './table-states.ts'
 const MAX_NAMED_TABLES = 10
 /** Between the reasons why a table is stale. */
 export const AND = ', and '
+export const WAS_TRUNCATED = 'was truncated'
+/** Capture that went on would write a row's later changes to another partition, and a sink could apply them first. */
+export const MORE_PARTITIONS = 'has a topic that got more partitions, which moves its keys'
 /** Each dropped partition adds a reason, and a long text would lose its advice. */
 const MAX_DOUBTS = 5
 
@@ -61,9 +64,7 @@ export class Drift {
   show(others = this.#others): void {
     this.#others = others
     if (this.#mode === 'ignore') return
-    const shown = this.#states
-      .all()
-      .filter(([, { oid, stale }]) => oid && !(stale && this.#mode === 'repair'))
+    const shown = this.#states.all().filter(([, { oid, stale }]) => oid && !this.#fails(stale))
     const texts = this.#staleTexts(shown)
     for (const [table, { lacks, stale }] of shown)
       if (lacks && !stale)
@@ -81,11 +82,15 @@ export class Drift {
 
   /** The tables that fail the task at this place in the WAL. */
   dueAt(boundary: number): (readonly [table: string, state: TableState])[] {
-    if (this.#mode !== 'repair') return []
     return this.#states
       .open()
-      .filter(([, { stale, lsn }]) => stale && lsn <= boundary)
+      .filter(([, { stale, lsn }]) => this.#fails(stale) && lsn <= boundary)
       .toArray()
+  }
+
+  #fails(stale: string | null): boolean {
+    if (stale === null) return false
+    return this.#mode === 'repair' || (this.#mode === 'reread' && stale.includes(MORE_PARTITIONS))
   }
 
   #note(table: string, why: string, lsn: number) {
@@ -113,6 +118,8 @@ export class Drift {
     const subject =
       tables.length === 1 ? tables[0] : `Each of ${areMany ? `${tables.length} tables` : tables.join(', ')}`
     const named = areMany ? ['*'] : tables
+    if (why === MORE_PARTITIONS && this.#mode === 'reread')
+      return `${subject} ${why}. A reader with lag could then apply a row's changes in the wrong order. Wait until the topic's readers have no lag, and ${this.confirmAdvice(named)}`
     return `${subject} ${why}, so its copies may have rows that it no longer has. If no row or key has changed without an event, or the copies may stay as they are, ${this.confirmAdvice(named)} Otherwise ${this.rebuildAdvice(named)}`
   }
 
@@ -122,7 +129,11 @@ export class Drift {
   }
 
   rebuildAdvice(tables: readonly string[]): string {
-    return `wait until all sinks run without lag, empty the copies, and ${this.command(tables, true)} That deletes all records of a compacted topic, and each Streams application that reads it needs a reset.`
+    const ofLogs =
+      this.#mode === 'repair'
+        ? ''
+        : ` A topic without compaction keeps the removed rows. If a Streams table or a later sink reads it, first convert it: ${compactionAdvice(tables.length === 1 && tables[0] !== '*' ? `${this.#context.settings['topic.prefix']}.${tables[0]}` : 'TOPIC')}`
+    return `wait until all sinks run without lag, empty the copies, and ${this.command(tables, true)} That deletes all records of a compacted topic, and each Streams application that reads it needs a reset.${ofLogs}`
   }
 
   /** How to ask for a snapshot. */

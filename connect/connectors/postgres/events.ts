@@ -32,7 +32,8 @@ interface Change {
   readonly snapshot?: string
 }
 
-const flagHeader = (key: string): Header => ({ key, value: 'true', schema: STRING })
+export const textHeader = (key: string, value: string): Header => ({ key, value, schema: STRING })
+const flagHeader = (key: string): Header => textHeader(key, 'true')
 
 export class Events {
   readonly #settings: Settings

@@ -2,12 +2,13 @@
  * Turns the slot's messages into records, and puts snapshots between them. A snapshot goes into the stream exactly at its own place in
  * the WAL. With an older slot, the earlier changes come first, so a row of an interrupted snapshot still gets its delete.
  */
-import type { Fields, Flat, SourceRecord } from '../../plugin/data.ts'
+import { TRUNCATED } from '../../../common/change-headers.ts'
+import type { Fields, Flat, Header, SourceRecord } from '../../plugin/data.ts'
 import type { SourceItem } from '../../plugin/plugins.ts'
 import { addsGenerated, Catalog } from './catalog.ts'
 import { Changes } from './changes.ts'
-import type { Drift } from './drift.ts'
-import { Events } from './events.ts'
+import { type Drift, WAS_TRUNCATED } from './drift.ts'
+import { Events, textHeader } from './events.ts'
 import { IncrementalSnapshot } from './incremental-snapshot.ts'
 import { LiveTables } from './live-tables.ts'
 import { fullName, isSignalTable, sqlName } from './names.ts'
@@ -55,6 +56,8 @@ export class Stream {
   #reported = 0
   /** The tables with a deferrable key in which this transaction has given a row a key. */
   readonly #rekeyed = new Set<number>()
+  /** By oid. A TRUNCATE has no event, so the table's next events tell `captured()` of it. */
+  readonly #truncated = new Map<number, Header>()
 
   constructor(context: Context, parts: Parts, offset: Flat) {
     const { session, states } = parts
@@ -67,6 +70,7 @@ export class Stream {
     this.#changes = new Changes(context, catalog, events)
     this.#unsent = new UnsentValues(session, live, catalog)
     this.#incremental = new IncrementalSnapshot(context, { ...parts, live, events })
+    this.#noteTruncations()
   }
 
   async *read(slot: Slot, exported: Exported | undefined): Batches {
@@ -143,8 +147,15 @@ export class Stream {
       if ('oid' in message) this.#checkKey(message, records, isNew)
       if (!isNew) continue
       if (partial) this.#reportLeftOut(partial)
+      const header = 'oid' in message && this.#truncated.get(message.oid)
       for (const record of records)
-        this.#items.push(Object.assign(record, { partition, offset: progress.offset }))
+        this.#items.push(
+          Object.assign(
+            record,
+            { partition, offset: progress.offset },
+            header && { headers: [header, ...(record.headers ?? [])] },
+          ),
+        )
       if (message.kind === 'TRUNCATE') await this.#truncate(message.oids)
       else if (message.kind === 'INSERT' && message.oid === this.#signalOid)
         await followSignal(message.after!, this.#context, this.#parts)
@@ -211,7 +222,13 @@ export class Stream {
     const { settings, properties } = this.#context
     this.#incremental.truncate(oids)
     if (settings[ON_DRIFT] === 'repair' || properties['skipped.operations'] === undefined)
-      for (const oid of oids) this.#drifted('stale', oid, 'was truncated')
+      for (const oid of oids) this.#drifted('stale', oid, WAS_TRUNCATED)
+    this.#noteTruncations()
+  }
+
+  #noteTruncations(): void {
+    for (const [, { oid, stale, lsn }] of this.#parts.states.open())
+      if (stale?.includes(WAS_TRUNCATED)) this.#truncated.set(oid, textHeader(TRUNCATED, String(lsn)))
   }
 
   #drifted(kind: 'lacks' | 'stale', oid: number, why: string): void {

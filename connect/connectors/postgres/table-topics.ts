@@ -1,9 +1,9 @@
 /** Keeps each table's topic equal to the table for a reader that starts at its beginning, or says that it is not. */
 import type { Fields, Position, Schema, SourceRecord } from '../../plugin/data.ts'
-import type { SourceItem, TopicFacts } from '../../plugin/plugins.ts'
-import { CaptureError } from './advice.ts'
+import type { SourceItem, TopicFacts, TopicSize } from '../../plugin/plugins.ts'
+import { CaptureError, compactionAdvice } from './advice.ts'
 import type { Catalog, ListedTable } from './catalog.ts'
-import type { Drift } from './drift.ts'
+import { type Drift, MORE_PARTITIONS } from './drift.ts'
 import { Events } from './events.ts'
 import { fullName, type TableName, topicOf } from './names.ts'
 import { type Context, ON_DRIFT } from './settings.ts'
@@ -67,11 +67,14 @@ export class TableTopics {
   /** Compares the settings of the topics with what a copy needs. If Kafka is away, the next check does that. */
   async checkIfDue(tables: Iterable<TableName>): Promise<void> {
     const { topics, settings, flag } = this.#context
-    if (!this.#repairs || performance.now() < this.#dueMs) return
+    if (!(this.#repairs || settings[ON_DRIFT] === 'reread') || performance.now() < this.#dueMs) return
     const own = [...tables].filter((table) => this.#states.get(fullName(table))?.hasOwnTopic)
     const tableOf = new Map(own.map((table) => [this.#topicOf(table), fullName(table)]))
-    const found = await topics.describe([...tableOf.keys()]).catch(() => undefined)
+    const topicNames = [...tableOf.keys()]
+    const found = this.#repairs && (await topics.describe(topicNames).catch(() => undefined))
+    const sizes = this.#repairs ? [] : await topics.sizes(topicNames).catch(() => [])
     this.#dueMs = performance.now() + Math.max(LEAST_INTERVAL_MS, settings['table.poll.interval.ms'])
+    for (const size of sizes) this.#countPartitions(tableOf.get(size.name)!, size)
     if (!found) return
     const problems = Map.groupBy(found, (facts) => this.#compare(tableOf.get(facts.name)!, facts))
     for (const problem of ['permission', 'cleanup', 'rows'] as const) {
@@ -143,7 +146,7 @@ export class TableTopics {
     if (!cleanup) return needsCompaction ? 'permission' : undefined
     const isSameTopic = (state.topicId ?? id) === id
     if (cleanup.isCompacted && isSameTopic && (state.partitions ?? partitions) < partitions)
-      this.#stale(table, 'has a topic that got more partitions, which moves its keys')
+      this.#stale(table, MORE_PARTITIONS)
     const isWhole = state.isWhole && isSameTopic && !cleanup.hasRetention
     if (state.isWhole !== isWhole || state.topicId !== id || state.partitions !== partitions)
       this.#states.update(table, { isWhole, topicId: id, partitions })
@@ -151,12 +154,21 @@ export class TableTopics {
     return isWhole || !(needsCompaction || cleanup.isCompacted) ? undefined : 'rows'
   }
 
+  /** A log of events needs only the order of each row's changes. */
+  #countPartitions(table: string, { id, partitions }: TopicSize): void {
+    const state = this.#states.get(table)!
+    if (state.topicId === id && (state.partitions ?? partitions) < partitions)
+      this.#stale(table, MORE_PARTITIONS)
+    if (state.topicId !== id || state.partitions !== partitions)
+      this.#states.update(table, { topicId: id, partitions })
+  }
+
   #textOf(problem: Problem, topic: string, table: string): string {
     // Older records may have former keys, or rows that a TRUNCATE has removed. A plain snapshot would keep them.
     const snapshot = `wait until the sinks have no lag, and ${this.#drift.command([table], true)} That deletes the topic's records first. Copies that are right can stay as they are, but reset each Streams application that reads the topic with captured().`
     return {
       permission: `The task cannot check that the topic ${topic} keeps all rows of ${table}. ${grant(topic)}`,
-      cleanup: `Retention deletes old records of the topic ${topic}, so a reader that starts late lacks rows of ${table}. To keep the topics as logs of events, set topic.creation.default.cleanup.policy=delete. To make it a copy of the table instead: ${alter(topic)} Then ${snapshot}`,
+      cleanup: `Retention deletes old records of the topic ${topic}, so a reader that starts late lacks rows of ${table}. To keep the topics as logs of events, set topic.creation.default.cleanup.policy=delete. To make it a copy of the table instead: ${compactionAdvice(topic)} Then ${snapshot}`,
       rows: `The topic ${topic} may lack rows or large values of ${table}, or have rows that are gone. A reader that starts late would then differ from the table. If the topic is complete, as after a move by mirror, ${this.#drift.confirmAdvice([table])} Otherwise ${snapshot}`,
     }[problem]
   }
@@ -176,10 +188,9 @@ export class TableTopics {
     const fix =
       !facts || !(isCopy || this.#mayCompact(table))
         ? 'Delete them with kafka-delete-records, which takes that history from all readers. Then ask for a snapshot of each table in that topic.'
-        : `${outcome === 'policy' ? alter(topic) : `${grant(topic)} Or stop the connector, delete the records as an administrator with kafka-delete-records, and resume it.`} Then ${this.#drift.command([table], true)}`
+        : `${outcome === 'policy' ? compactionAdvice(topic) : `${grant(topic)} Or stop the connector, delete the records as an administrator with kafka-delete-records, and resume it.`} Then ${this.#drift.command([table], true)}`
     const text = `The topic of ${table} keeps its older records, so a reader that starts at its beginning gets rows that are gone. For a log of events, nothing is wrong. For a copy of the table, they must go. ${fix}`
-    if (this.#repairs || isCopy) reportLoss(`records of ${table}`, text)
-    else log.warn(text)
+    reportLoss(`records of ${table}`, text)
   }
 
   /** A key that the user has chosen may not be unique, and the event of a TRUNCATE has no key. */
@@ -205,9 +216,6 @@ export class TableTopics {
 /** A unique index allows many rows with a null. */
 const mayBeNull = ({ keySchema }: SourceRecord): boolean =>
   keySchema?.type === 'struct' && keySchema.fields.some(({ schema }) => schema.optional)
-
-const alter = (topic: string): string =>
-  `Run kafka-configs --bootstrap-server BROKER --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],retention.ms=-1,retention.bytes=-1,delete.retention.ms=${COMPACTED['delete.retention.ms']}'. Compaction then deletes all but the last event of each row.`
 
 const grant = (topic: string): string =>
   `Grant the connector's Kafka user the permissions DescribeConfigs and Delete on the topic ${topic}.`

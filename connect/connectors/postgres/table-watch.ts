@@ -214,7 +214,10 @@ export class TableWatch {
     const { settings } = this.#context
     const { all, shapes, publication } = this.#last
     const repairs = settings[ON_DRIFT] === 'repair'
-    const texts = this.minds(this.#last) ? this.#unpublished(this.#last) : []
+    // A table that was dropped and created again has left its publication.
+    const isMissed = (table: ListedTable): boolean =>
+      this.minds(this.#last) || this.#states.get(fullName(table))?.oid === 0
+    const texts = this.#unpublished(this.#last, isMissed)
     if (repairs && publication.omits)
       texts.push(
         `The publication leaves out each ${publication.omits}. Run: ALTER PUBLICATION "${settings['publication.name']}" SET (publish = 'insert, update, delete, truncate')`,
@@ -264,9 +267,12 @@ export class TableWatch {
     return settings[ON_DRIFT] === 'repair' || (settings[ON_DRIFT] !== 'ignore' && isChosen)
   }
 
-  #unpublished({ shapes, publication }: Look): string[] {
+  #unpublished(
+    { shapes, publication }: Look,
+    isWanted: (table: ListedTable) => boolean = () => true,
+  ): string[] {
     return [...shapes]
-      .filter(([{ published }, { files }]) => !published && Object.keys(files).length > 0)
+      .filter(([table, { files }]) => !table.published && isWanted(table) && Object.keys(files).length > 0)
       .map(([table]) => howToPublish(table, publication, this.#context.settings))
   }
 

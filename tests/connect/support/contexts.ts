@@ -67,6 +67,7 @@ export function sourceContext<S extends Settings>(
     topics: {
       async create() {},
       describe: async () => [],
+      sizes: async () => [],
       empty: async () => 'done',
       previewKey: async ({ topic, keySchema }) => ({ topic, format: inspect(keySchema, { depth: null }) }),
     },

@@ -61,7 +61,9 @@ describe('records', () => {
     const tally = await count(await scene.tally(1), 'a')
     await tally.write('lost', 'b')
     await deleteRecords(scene.cluster, [{ topic: `${scene.name}.lines`, partition: 0, offset: 2 }])
-    expect(await scene.failureOf()).toMatch(/lines-0 has no offset 1\..*set auto.offset.reset to earliest/)
+    expect(await scene.failureOf()).toMatch(
+      /lines-0 has no offset 1\..*set consumer.auto.offset.reset to earliest/,
+    )
     await scene.start({ 'auto.offset.reset': 'earliest' })
     expect(await scene.values(`${scene.name}.counts`, 2)).toEqual(['a 1', 'b 1'])
   })

@@ -7,6 +7,7 @@ import {
   deleteTopics,
   Producer,
 } from '../../../client/api.ts'
+import { TRUNCATED } from '../../../common/change-headers.ts'
 import { cleanupOf } from '../../../streams/runtime/cleanup.ts'
 import { captured, type KafkaStreams } from '../../../streams/api.ts'
 import { runOurs } from '../../cli/harness/in-process.ts'
@@ -83,6 +84,21 @@ test('a row that lacks a value stops the application, and its advice needs no re
   await scene.write(topic, [change(1, { text: 'read again' })])
   await waitUntil(() => rows.get(1)?.text === 'read again', 'the table has the row')
   expect([...rows.all()]).toHaveLength(1)
+})
+
+test('an event after a TRUNCATE stops a table that has earlier rows, until its token is accepted', async () => {
+  const [topic, empty] = [await scene.topic('in', 1, WHOLE), await scene.topic('empty', 1, WHOLE)]
+  const later = [2, 3].map((id) => ({ ...change(id, {}), headers: [{ key: TRUNCATED, value: '77' }] }))
+  await scene.write(topic, [change(1, {}), ...later])
+  await scene.write(empty, later)
+  const topology = built((b) =>
+    [topic, empty].map((one, at) => b.table(one, captured({ store: `rows${at}` }))),
+  )
+  const [, token] = /was truncated.*add (\w+) to accept.warnings/s.exec(await scene.failureOf({}, topology))!
+  const streams = await scene.start({ 'accept.warnings': token! }, topology)
+  const sizes = () => [0, 1].map((at) => [...streams.store(`rows${at}`).all()].length)
+  await waitUntil(() => sizes().join() === '3,2', 'the tables have all rows')
+  expect(scene.warnings).toEqual([])
 })
 
 const insert = (topic: string, ...ids: number[]) =>

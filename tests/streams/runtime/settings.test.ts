@@ -27,6 +27,20 @@ test('the timeout of transactions fits the other settings', async () => {
   expect((await read({ 'commit.interval.ms': 3_600_000 })).producer.transactionTimeoutMs).toBe(610_000)
 })
 
+test("a client's file does not let the application skip deleted input", async () => {
+  const resetWith = async (key: string) =>
+    (
+      await read({
+        properties: new ClientProperties({ [key]: 'earliest', 'isolation.level': 'read_committed' }),
+        onWarning: (text: string) => expect(text).toBe(''),
+      })
+    ).consumer.autoOffsetReset
+  expect([await resetWith('auto.offset.reset'), await resetWith('consumer.auto.offset.reset')]).toEqual([
+    'none',
+    'earliest',
+  ])
+})
+
 test('a key replaces the key of a file, and a prefix replaces the plain key', async () => {
   const properties = new ClientProperties({
     'application.id': 'file',

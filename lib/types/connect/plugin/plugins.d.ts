@@ -39,10 +39,12 @@ export interface TaskContext<S extends Settings> {
     /** Marks a wait until the result is disposed. A task that waits for long counts as stalled. `what` follows "waits for". */
     readonly waitsFor: (what: string) => Disposable;
 }
-export interface TopicFacts {
+export interface TopicSize {
     readonly name: string;
     readonly id: string;
     readonly partitions: number;
+}
+export interface TopicFacts extends TopicSize {
     /** Undefined without the permission DescribeConfigs. */
     readonly cleanup: Cleanup | undefined;
     /** The connector's `topic.creation.*` keys set its cleanup policy or its retention. */
@@ -60,6 +62,8 @@ export interface SourceTopics {
     create(topic: string, cleanup?: Properties): Promise<void>;
     /** Leaves out the topics that do not exist. */
     describe(topics: readonly string[]): Promise<TopicFacts[]>;
+    /** Like `describe`, but it needs no permission to read their settings. */
+    sizes(names: readonly string[]): Promise<TopicSize[]>;
     /** Deletes all records of the topic, or says whether a missing permission or the cleanup policy prevents that. */
     empty(topic: string): Promise<'done' | 'permission' | 'policy'>;
     /** Passes the record with a made-up key through the transforms and the key converter. Undefined if they drop or refuse it. */

@@ -107,7 +107,7 @@ export declare function settingsOf(config: StreamsConfig, topology: Topology): P
     onError: OnError;
     warn: (message: string) => void;
     warnUntilAccepted: (message: string, subject?: string) => void;
-    refuseUntilAccepted: (message: string) => void;
+    refuseUntilAccepted: (message: string, subject?: string) => void;
     onRestore: (progress: RestoreProgress) => void;
 }>;
 export {};

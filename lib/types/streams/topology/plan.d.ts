@@ -136,6 +136,8 @@ export interface NodeContext {
     countUnmatched(): void;
     /** The message follows the name of the step. If its text varies, `subject` says what the operator accepts with its token. */
     warn(message: string, subject?: string): void;
+    /** Stops the application, unless `accept.warnings` has the token of `subject`. */
+    refuse(message: string, subject: string): void;
     /** Whether `onError` lets the application go on. */
     readonly skipsFailures: boolean;
     /** Follows `onError` as if the step had thrown. If it returns, the step may go on. */

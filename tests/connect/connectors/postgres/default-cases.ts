@@ -144,6 +144,14 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       expect(task.positions.filter(({ offset }) => offset['read'])).toEqual([])
     })
 
+    test('a table that is created again, and has left your publication, gets a warning', async () => {
+      await db.query('CREATE PUBLICATION own FOR TABLE t')
+      const task = await (
+        await after('DROP TABLE t; CREATE TABLE t (id int PRIMARY KEY)', { 'publication.name': 'own' })
+      ).streaming()
+      expect(flagsOf(task)).toMatch(/ALTER PUBLICATION "?own"? ADD TABLE/)
+    })
+
     test.each([
       ['TRUNCATE t', 'was truncated'],
       ['ALTER TABLE t ALTER id TYPE bigint', 'has another key'],

@@ -14,6 +14,7 @@ import {
   listOffsets,
   Producer,
 } from '../../../../client/api.ts'
+import { TRUNCATED } from '../../../../common/change-headers.ts'
 import { defineSink } from '../../../../connect/api.ts'
 import type { Position } from '../../../../connect/plugin/data.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
@@ -21,6 +22,7 @@ import { cleanupOf } from '../../../../connect/tasks/topic-cleanup.ts'
 import { needsOf } from '../../../../provision/plan/connect-rights.ts'
 import { aclsOf } from '../../../../provision/users/rights.ts'
 import { runOurs } from '../../../cli/harness/in-process.ts'
+import { readBack } from '../../../client/producer/read-back.ts'
 import { newestPostgres } from '../../../setup/newest-postgres.ts'
 import { postgres } from '../../../setup/postgres.ts'
 import { unpackFormerRelease } from '../../../support/former-release.ts'
@@ -99,6 +101,36 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
       INSERT INTO t VALUES (1, 1, repeat('x', 6000))`)
   })
   afterEach(() => db.end())
+
+  test('by default, more partitions stop the task until the table is confirmed', async () => {
+    await start({ 'drift.handling.mode': 'reread' })
+    await waitUntil(
+      async () =>
+        JSON.stringify(await rest.call('GET', `/connectors/${name}/offsets`)).includes('"partitions":1'),
+      'the task knows the topic',
+    )
+    await createPartitions(scene.cluster, [{ name: topic, count: 2 }])
+    await says('FAILED')
+    await db.query('UPDATE t SET n = 2')
+    await follow('got more partitions.*?no lag')
+    expect((await scene.values(topic, 2)).join()).toContain('"n":2')
+  }, 120_000)
+
+  test('by default, the advice after a TRUNCATE removes the old rows from the topic', async () => {
+    await start({ 'drift.handling.mode': 'reread' })
+    await db.query('TRUNCATE t; INSERT INTO t VALUES (3)')
+    await scene.values(topic, 2)
+    const headers = (await readBack(scene.cluster, topic)).map((record) =>
+      record.headers.some(({ key }) => key === TRUNCATED),
+    )
+    expect(headers).toEqual([false, true])
+    await says('first convert it')
+    const command = /Run (kafka-configs .*?')\./.exec(await status())![1]!
+    expect((await runOurs(command.replace('BROKER', scene.bootstrap))).code).toBe(0)
+    await follow('was truncated.*?empty the copies')
+    await emptied()
+    expect(await scene.values(topic, 1)).toEqual([expect.stringContaining('"id":3')])
+  }, 120_000)
 
   test('it is compacted, gets whole rows, and loses truncated rows', async () => {
     await start()
