@@ -142,7 +142,7 @@ export function workerTable(mode: Mode): Configurable {
       `producer.* consumer.* admin.* *.converter.* *.storage.* ssl.* sasl.* security.* listeners.https.* client.* socket.* retry.*
       reconnect.* request.timeout.ms default.api.timeout.ms metric* internal.* inter.worker.* worker.* access.control.allow.methods
       offset.flush.timeout.ms plugin.discovery connect.protocol scheduled.rebalance.max.delay.ms rest.advertised.listener
-      schema.registry.* basic.auth.* bearer.auth.*`.split(/\s+/),
+      schema.registry.* basic.auth.* bearer.auth.* auto.offset.reset isolation.level`.split(/\s+/),
     refused: {
       'rest.extension.classes': { advice: 'For authentication, set rest.users.file instead.' },
       'admin.listeners': { advice: 'Remove it: /admin is served at the addresses in listeners.' },

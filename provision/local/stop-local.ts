@@ -135,6 +135,7 @@ async function deleteOwn(cluster: LocalCluster, keepsKeys: boolean): Promise<str
   const own = [
     ...brokerFolders,
     cluster.recipientsFile,
+    GITIGNORE,
     ...(hadConsole ? [cluster.consoleFiles.folder] : []),
     ...COMPANIONS.map((one) => cluster.companionFiles(one)).flatMap(({ folder, secrets }) =>
       existsSync(secrets) ? [folder] : [],
@@ -153,10 +154,8 @@ async function deleteOwn(cluster: LocalCluster, keepsKeys: boolean): Promise<str
     await rm(path.join(cluster.folder, name), { recursive: true, force: true })
   }
   await rm(cluster.markerFile, { force: true })
-  const left = entries.filter((name) => !isOwn(name) && ![marker, GITIGNORE].includes(name))
-  if (left.length > 0) return left
-  await rm(path.join(cluster.folder, GITIGNORE), { force: true })
-  await rmdir(cluster.folder)
+  const left = entries.filter((name) => !isOwn(name) && name !== marker)
+  if (left.length === 0) await rmdir(cluster.folder)
   return left
 }
 

@@ -5,6 +5,7 @@
 import { quote } from '../commands/shell.ts'
 import { inLine } from '../../diagnosis/words.ts'
 import { KAFKAJS_GUARD } from './kafkajs-guard.ts'
+import { PLATFORMATIC_CONSUMER } from './platformatic-guard.ts'
 
 export const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN', 'OAUTHBEARER'] as const
 export type Mechanism = (typeof MECHANISMS)[number]
@@ -402,8 +403,8 @@ function platformatic(connection: Connection): Lines {
   return [
     ...heading('//', login, [
       `kafka-config.mjs, for ${library}:`,
-      `  import { Consumer, Producer } from '${library}'`,
-      `  import { ${connection.only === 'write' ? 'config' : 'config, consumeOptions'} } from './kafka-config.mjs'`,
+      connection.only !== 'read' && `  import { Producer } from '${library}'`,
+      `  import { ${connection.only === 'write' ? 'config' : 'config, consumeOptions, Consumer'} } from './kafka-config.mjs'`,
       ...examples(
         connection,
         [
@@ -420,7 +421,8 @@ function platformatic(connection: Connection): Lines {
         ],
       ),
     ]),
-    `import { compatibilityPartitioner } from '${library}'
+    `import { compatibilityPartitioner, Consumer as PlainConsumer } from '${library}'
+${PLATFORMATIC_CONSUMER}
 
 // By default, consume() ignores the group's offsets, starts at the end, and commits records before you get them.
 export const consumeOptions = { mode: 'committed', fallbackMode: 'earliest', autocommit: false }

@@ -4,6 +4,8 @@ const describe = 'kafka-configs --bootstrap-server $BOOTSTRAP --describe'
 const alter = 'kafka-configs --bootstrap-server $BOOTSTRAP --alter'
 
 export const script: Script = {
+  // Kafka's tool has met the default of a day.
+  normalise: (text) => text.replaceAll('delete.retention.ms=604800000', 'delete.retention.ms=86400000'),
   files: { 'topic.properties': 'segment.ms = 600000\r\ncleanup.policy=compact\r\n' },
   cases: [
     {

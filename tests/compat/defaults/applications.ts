@@ -86,8 +86,8 @@ await consumer.run({ eachMessage: ({ message: { key, value } }) => producer.send
     ],
     platformatic: [
       'kafka-config.mjs',
-      node(`import { Consumer, Producer } from '@platformatic/kafka'
-import { config, consumeOptions } from './kafka-config.mjs'
+      node(`import { Producer } from '@platformatic/kafka'
+import { config, consumeOptions, Consumer } from './kafka-config.mjs'
 const [producer, consumer] = [new Producer({ ...config }), new Consumer({ ...config, groupId: 'platformatic' })]
 for await (const message of await consumer.consume({ ...consumeOptions, topics: ['orders'] })) {
   await producer.send({ messages: [{ topic: 'platformatic', key: message.key, value: message.value }] })

@@ -201,6 +201,8 @@ await describeWith(needs, 'programs with default settings', ([[[tools, spring], 
 
   test('they start after the first records, and after an aborted transaction', async () => {
     await send(100)
+    // Platformatic's own consumer drops only the last of a producer's aborted transactions.
+    await abortAndCommit()
     await abortAndCommit()
     for (const service of services) service.start()
     expect(await results()).toEqual(model())

@@ -47,6 +47,7 @@ writeFileSync(`${keys}/main.key`, randomBytes(32).toString('base64'))
 const SETTINGS = {
   'encryption.keys.dir': keys,
   'log.retention.ms': '-1',
+  'offsets.retention.minutes': '10080',
   'encryption.aws.url': 'http://127.0.0.1:1',
   'log.initial.task.delay.ms': '0',
   'log.retention.check.interval.ms': '50',
