@@ -47,12 +47,15 @@ export class TopicCreator {
     return [...this.#options.metadata.image.brokers.values()].filter(({ shuttingDown }) => !shuttingDown)
   }
 
+  /** A node that is down counts while it has replicas. Otherwise a topic of that moment would have too few for good. */
   get defaultReplicationFactor(): number {
     const { config, metadata } = this.#options
     const wanted = config.get('default.replication.factor')
     if (config.isSet('default.replication.factor')) return wanted
-    const ids = this.candidates().map(({ id }) => id)
-    return Math.min(wanted, Math.max(1, countNodes(ids, metadata.image.brokers)))
+    const { brokers, topics } = metadata.image
+    const ids = new Set(brokers.keys())
+    for (const { partitions } of topics.values()) for (const id of partitions[0]?.replicas ?? []) ids.add(id)
+    return Math.min(wanted, Math.max(1, countNodes([...ids], brokers)))
   }
 
   /** Returns the replicas of each partition. Throws INVALID_PARTITIONS and INVALID_REPLICATION_FACTOR. */

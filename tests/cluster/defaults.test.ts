@@ -82,6 +82,14 @@ test.each([
   ])
 })
 
+test('a topic does not get fewer replicas because a broker is down, unless it asks for that', async () => {
+  await start(1, 2)
+  await createTopics(cluster, [{ name: 'before' }])
+  await brokers.stop(2)
+  const results = await createTopics(cluster, [{ name: 'plain' }, { name: 'single', replicationFactor: 1 }])
+  expect(results.map(({ error }) => error?.error)).toEqual(['INVALID_REPLICATION_FACTOR', undefined])
+})
+
 test('the last of three brokers acknowledges nothing', async () => {
   await start(1, 2, 3)
   await backfill('orders')

@@ -22,7 +22,7 @@ export const TOPIC_DEFAULT_KEYS = {
     type: 'int',
     default: 3,
     min: 1,
-    doc: 'Default number of replicas of each partition of a new topic. If it is not set and fewer nodes are alive, each node gets one.',
+    doc: 'Default number of replicas of each partition of a new topic. If it is not set and the cluster has fewer nodes, each node gets one. While too few nodes are alive, a new topic needs its own replication factor.',
   },
   'min.insync.replicas': {
     type: 'int',
