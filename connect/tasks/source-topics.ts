@@ -1,7 +1,7 @@
 /** Creates, describes and empties the topics of a source. */
 import { hash } from 'node:crypto'
 
-import { LATEST, listOffsets } from '../../client/admin/offsets.ts'
+import { EARLIEST, LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import { deleteRecords } from '../../client/admin/records.ts'
 import type { Cluster } from '../../client/cluster.ts'
 import { newTopicOf } from '../config/topic-rules.ts'
@@ -92,6 +92,20 @@ export class TaskTopics implements SourceTopics {
     } catch {
       return undefined
     }
+  }
+
+  async isEmpty(name: string): Promise<boolean> {
+    const partitions = await this.#partitionsOf([name])
+    const at = (timestamp: number) =>
+      listOffsets(
+        this.#admin,
+        partitions.map((one) => ({ ...one, timestamp })),
+      )
+    const [starts, ends] = [await at(EARLIEST), await at(LATEST)]
+    return starts.every((start, index) => {
+      const end = ends[index]!
+      return !start.error && !end.error && start.offset === end.offset
+    })
   }
 
   #isCleanupChosen(name: string): boolean {

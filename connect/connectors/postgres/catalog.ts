@@ -50,6 +50,8 @@ export interface Column {
   readonly isIdentity: boolean
   readonly isRequired: boolean
   readonly isGenerated?: boolean | undefined
+  /** The columns that a generated one is computed from. */
+  readonly sources?: readonly string[] | undefined
   /** As SQL. */
   readonly default: string | null
   /** What keys have instead. */
@@ -63,7 +65,7 @@ export interface Description extends TableName {
 }
 
 type Described = TableName & Partial<Relation> & { readonly oid: number }
-type Attribute = RelationColumn & Pick<Column, 'isRequired' | 'default' | 'isGenerated'>
+type Attribute = RelationColumn & Pick<Column, 'isRequired' | 'default' | 'isGenerated' | 'sources'>
 type TypeRow = Omit<PostgresType, 'element'> & { readonly base: number; readonly item: number | null }
 
 const TABLES = `
@@ -83,10 +85,14 @@ const TABLES = `
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
   LEFT JOIN pg_publication_tables p ON (pubname, schemaname, tablename) = ($1, nspname, relname)
   WHERE relkind IN ('r', 'p') AND nspname !~ '^(pg_|information_schema$)' ORDER BY nspname, relname`
+/** The dependencies of a generated column belong to its expression from Postgres 15 on, and to the column before. */
 const ATTRIBUTES = `
   SELECT attname AS name, atttypid AS type, atttypmod AS modifier, attnotnull AS "isRequired", true AS "isIdentity",
-    CASE attgenerated WHEN '' THEN pg_get_expr(adbin, adrelid) END AS "default", attgenerated <> '' AS "isGenerated"
-  FROM pg_attribute LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
+    CASE attgenerated WHEN '' THEN pg_get_expr(adbin, adrelid) END AS "default", attgenerated <> '' AS "isGenerated",
+    ARRAY(SELECT s.attname::text FROM pg_depend JOIN pg_attribute s ON (s.attrelid, s.attnum) = (refobjid, refobjsubid)
+      WHERE a.attgenerated <> '' AND s.attgenerated = '' AND refclassid = 'pg_class'::regclass AND refobjid = $1
+        AND (classid, objid, objsubid) IN (('pg_attrdef'::regclass, d.oid, 0), ('pg_class'::regclass, $1, a.attnum))) AS sources
+  FROM pg_attribute a LEFT JOIN pg_attrdef d ON (adrelid, adnum) = (attrelid, attnum)
   WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped ORDER BY attnum`
 /** The primary key, or else a unique index. */
 const KEY = `
@@ -174,6 +180,7 @@ export class Catalog {
         isRequired,
         default: same?.default ?? null,
         isGenerated: same?.isGenerated,
+        sources: same?.sources,
         type: await this.#type(type, modifier),
       })
     }

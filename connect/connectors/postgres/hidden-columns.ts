@@ -3,12 +3,12 @@
  * that have matched, by the table's oid and the column's number. A rule applies to a column for as long as it matches one of them.
  */
 import { CaptureError } from './advice.ts'
-import type { Description, Hiding } from './catalog.ts'
+import type { Column, Description, Hiding } from './catalog.ts'
 import { columnRulesOf } from './column-rules.ts'
 import { type NameList, nameListOf } from './name-list.ts'
 import { fullName, isCaptured, type TableName } from './names.ts'
 import type { Session } from './session.ts'
-import type { Context } from './settings.ts'
+import { type Context, ON_DRIFT } from './settings.ts'
 import type { Shape } from './shapes.ts'
 import type { TableStates } from './table-states.ts'
 
@@ -55,6 +55,7 @@ export class HiddenColumns {
   readonly #masks: readonly NameList[]
   readonly #rules: readonly NameList[]
   readonly #seen = new Set<number>()
+  readonly #revealing = new Set<string>()
   /** The expressions of all rules, until one has caused a warning. */
   readonly #patterns: Set<NameList>
   #flagged = new Set<string>()
@@ -121,7 +122,22 @@ export class HiddenColumns {
       }
       return { ...column, hiding }
     })
-    return { ...table, columns }
+    return { ...table, columns: columns.map((column) => this.#hideIfRevealing(column, table, columns)) }
+  }
+
+  /** A generated column, such as lower(email), reveals its sources. With `repair` or a list of columns, the user has asked for it. */
+  #hideIfRevealing(column: Column, table: TableName, all: readonly Column[]): Column {
+    const { settings, log } = this.#context
+    if (settings[ON_DRIFT] !== 'reread' || settings['column.include.list'] || isHidden(column)) return column
+    const source = column.sources?.find((name) => all.some((one) => one.name === name && isHidden(one)))
+    if (source === undefined) return column
+    const path = `${fullName(table)}.${column.name}`
+    if (!this.#revealing.has(path))
+      log.warn(
+        `Events lack ${path}, because it is generated from the hidden column ${source}. To publish it, give it its own column.mask or column.truncate key, or list the columns in column.include.list. To end this warning, add it to column.exclude.list.`,
+      )
+    this.#revealing.add(path)
+    return { ...column, hiding: { isExcluded: true, rule: -1 } }
   }
 
   async #refresh(oids: readonly number[]): Promise<Found[]> {
@@ -168,11 +184,11 @@ export class HiddenColumns {
     const [former, state] = this.#states.all().find(([, { oid }]) => oid === table.oid) ?? []
     if (!state?.shape || !this.#states.isInherited(former!)) return
     const { width, columns } = JSON.parse(state.shape) as Shape
-    const isHidden = (path: string): boolean => this.#rules.some((matches) => matches(path))
+    const hasRule = (path: string): boolean => this.#rules.some((matches) => matches(path))
     for (const { number, name, isDropped, isAlwaysSent } of table.columns) {
-      if (isDropped || number > width || pathsOf(table, name).some(isHidden)) continue
+      if (isDropped || number > width || pathsOf(table, name).some(hasRule)) continue
       const then = columns.find((one) => one.number === number)
-      if (then ? isHidden(`${former}.${then.name}`) : this.#excluded && isAlwaysSent)
+      if (then ? hasRule(`${former}.${then.name}`) : this.#excluded && isAlwaysSent)
         throw new CaptureError(
           `${fullName(table)}.${name} was hidden before the upgrade, and no rule matches it now. It was probably renamed. Add it to ${then ? 'its column.mask or column.truncate key' : 'column.exclude.list'}. To publish it, take it out again once the task runs.`,
         )
@@ -203,6 +219,8 @@ export class HiddenColumns {
     })
   }
 }
+
+const isHidden = ({ hiding }: Column): boolean => hiding!.isExcluded || hiding!.rule >= 0
 
 const presentNames = (columns: Found['columns']): string[] =>
   columns.flatMap(({ name, isDropped }) => (isDropped ? [] : name))

@@ -171,7 +171,7 @@ export class Stream {
   #reportLeftOut(table: Table): void {
     this.#context.reportLoss(
       `update of ${fullName(table)}`,
-      `The topic ${table.topic} lacks an update of ${fullName(table)}, because the row was deleted or migrated before the task could read its large values. That does no harm to a copy, but a reader that needs each change has missed one. To prevent that, run this for the table and for any partition of it: ALTER TABLE ${sqlName(table)} REPLICA IDENTITY FULL.`,
+      `The topic ${table.topic} lacks an update of ${fullName(table)}, because its large values were deleted, replaced or migrated before the task could read them. That does no harm to a copy, but a reader that needs each change has missed one. To prevent that, run this for the table and for any partition of it: ALTER TABLE ${sqlName(table)} REPLICA IDENTITY FULL.`,
     )
   }
 

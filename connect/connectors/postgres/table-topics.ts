@@ -181,14 +181,16 @@ export class TableTopics {
     this.#states.update(table, { keyFormat: null, partitions: null })
     const [facts] = hasOwnTopic ? await topics.describe([topic]) : []
     // No topic has records of the table.
-    if (hasOwnTopic !== false && !facts) return
+    if (facts ? await topics.isEmpty(topic) : hasOwnTopic !== false) return
     const isCopy = facts?.cleanup?.isCompacted
     const outcome = isCopy ? await topics.empty(topic) : facts?.cleanup ? 'policy' : 'permission'
     if (outcome === 'done') return log.info(`Deleted the older records of the topic ${topic}.`)
     const fix =
       !facts || !(isCopy || this.#mayCompact(table))
         ? 'Delete them with kafka-delete-records, which takes that history from all readers. Then ask for a snapshot of each table in that topic.'
-        : `${outcome === 'policy' ? compactionAdvice(topic) : `${grant(topic)} Or stop the connector, delete the records as an administrator with kafka-delete-records, and resume it.`} Then ${this.#drift.command([table], true)}`
+        : outcome === 'policy'
+          ? `${compactionAdvice(topic)} Then ${this.#drift.command([table], true)}`
+          : `${grant(topic)} Then ${this.#drift.command([table], true)} Without that permission: stop the connector, delete the records as an administrator with kafka-delete-records, make that call, and resume it.`
     const text = `The topic of ${table} keeps its older records, so a reader that starts at its beginning gets rows that are gone. For a log of events, nothing is wrong. For a copy of the table, they must go. ${fix}`
     reportLoss(`records of ${table}`, text)
   }

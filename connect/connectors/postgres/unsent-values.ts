@@ -1,6 +1,6 @@
 /**
  * Reads from the table what a change lacks: a generated column, or a large value that gets no placeholder.
- * Such a value may be newer than its event. The later events of the row then follow.
+ * Such a value may be newer than its event, unless the same batch shows that. The later events of the row then follow.
  */
 import { DatabaseError, escapeIdentifier, escapeLiteral } from 'pg'
 
@@ -85,11 +85,14 @@ export class UnsentValues {
         return new Error('it was altered')
       const tupleOf = (texts: Row): string =>
         `(${texts.map((text) => (typeof text === 'string' ? escapeLiteral(text) : 'NULL')).join()})`
-      const byKey = Map.groupBy(changes, (change) => tupleOf(key.map((at) => newRowOf(change)![at])))
+      const keyOf = (change: RowChange): string => tupleOf(key.map((at) => newRowOf(change)![at]))
+      const byKey = Map.groupBy(changes, keyOf)
+      const outdated = this.#outdated(oid, table, messages, keyOf)
       const select = `SELECT ${namesOf([...key, ...wanted])} FROM ${fromOf(now)} WHERE (${namesOf(key)}) IN (${[...byKey.keys()].join()})`
       for await (const rows of rowsOf(this.#session, select))
         for (const row of rows)
           for (const change of byKey.get(tupleOf(row.slice(0, key.length))) ?? []) {
+            if (outdated.has(change)) continue
             const own = this.#wanted(change, table)
             change.after = table.columns.map((_, at) =>
               own.includes(at) ? row[key.length + wanted.indexOf(at)] : change.after![at],
@@ -104,6 +107,27 @@ export class UnsentValues {
         { cause: failure },
       )
     return failure && `has values in ${namesOf(wanted)} that the task could not read (${failure.message})`
+  }
+
+  /** The changes that lack a large value which a later change of their row replaces. The table no longer has it. */
+  #outdated(
+    oid: number,
+    table: Table,
+    messages: readonly Message[],
+    keyOf: (change: RowChange) => string,
+  ): Set<RowChange> {
+    const outdated = new Set<RowChange>()
+    const waiting = new Map<string, RowChange[]>()
+    for (const message of messages) {
+      if (message.kind === 'RELATION' && message.relation.oid === oid) break
+      if (!('oid' in message) || message.oid !== oid || !message.after) continue
+      const [key, sent] = [keyOf(message), this.#tried.get(message) ?? message.after]
+      const earlier = waiting.get(key) ?? []
+      for (const change of earlier)
+        if (this.#wanted(change, table).some((at) => sent[at] !== undefined)) outdated.add(change)
+      if (this.#tried.has(message)) waiting.set(key, [...earlier, message])
+    }
+    return outdated
   }
 
   /** The indexes of the columns. */

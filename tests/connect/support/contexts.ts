@@ -69,6 +69,7 @@ export function sourceContext<S extends Settings>(
       describe: async () => [],
       sizes: async () => [],
       empty: async () => 'done',
+      isEmpty: async () => false,
       previewKey: async ({ topic, keySchema }) => ({ topic, format: inspect(keySchema, { depth: null }) }),
     },
     onStored: (listener) => void listeners.push(listener),

@@ -19,11 +19,11 @@ test.each([true, false])(
     const name = `sink-${appliesDeletes}`
     const compacted = { 'cleanup.policy': 'compact,delete', 'retention.ms': '-1' }
     const cases = [
-      { kind: 'overdue', configs: compacted, days: 2, hasGap: true },
+      { kind: 'overdue', configs: compacted, days: 8, hasGap: true },
       { kind: 'recent', configs: compacted, days: 0.5, hasGap: true },
       { kind: 'manual', configs: compacted, days: 0, hasGap: true },
-      { kind: 'complete', configs: compacted, days: 2 },
-      { kind: 'log', configs: {}, days: 2, hasGap: true },
+      { kind: 'complete', configs: compacted, days: 8 },
+      { kind: 'log', configs: {}, days: 8, hasGap: true },
       { kind: 'emptied', configs: compacted },
       { kind: 'expired', configs: {} },
     ]
@@ -67,7 +67,7 @@ test.each([true, false])(
 )
 
 test.each([
-  ['overdue', `caught-up-ms=${Date.now() - 2 * DAY_MS}`],
+  ['overdue', `caught-up-ms=${Date.now() - 8 * DAY_MS}`],
   ['manual', ''],
 ])(
   'the advised reset gives a sink all records again, and no further warning (%s)',

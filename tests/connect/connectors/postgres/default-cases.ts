@@ -78,6 +78,13 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       ])
     })
 
+    test('an update never gets the large value of a later one', async () => {
+      await db.query(LARGE)
+      const task = await after(`UPDATE t SET n = 6; UPDATE t SET n = 7, body = '${Y}'; UPDATE t SET n = 8`)
+      expect(shortOf(await task.take(2))).toEqual(['u 1,7,Y', 'u 1,8,Y'])
+      expect(flagsOf(task)).toMatch(/lacks an update of public.t.*REPLICA IDENTITY FULL/)
+    })
+
     test('a remembered value does not outlast a migration', async () => {
       await db.query(LARGE)
       const task = await after(`UPDATE t SET body = '${X}'; ALTER TABLE t ALTER body TYPE text USING '${Y}';
@@ -119,6 +126,22 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       await db.query('ALTER TABLE t ADD g text GENERATED ALWAYS AS (n::text) STORED')
       const task = await after('UPDATE t SET n = 6; INSERT INTO t VALUES (2, 7); DELETE FROM t WHERE id = 2')
       expect(await task.take(4)).toEqual(['u 1,6,6', 'c 2,7,null', 'd 2,null,null', 'tombstone'])
+    })
+
+    test.each<[Properties, string]>([
+      [{ 'column.exclude.list': 'public.t.mail' }, '1,5,10'],
+      [{ 'column.mask.with.2.chars': 'public.t.mail' }, '1,5,**,10'],
+      [
+        { 'column.exclude.list': 'public.t.mail', 'column.truncate.to.9.chars': 'public.t.low' },
+        '1,5,ann,10',
+      ],
+      [{ 'column.mask.with.2.chars': 'public.t.mail', 'column.include.list': '.*' }, '1,5,**,ann,10'],
+    ])('a generated column does not reveal a hidden one, with %j', async (more, row) => {
+      await db.query(`ALTER TABLE t ADD mail text DEFAULT 'Ann', ADD low text GENERATED ALWAYS AS (lower(mail)) STORED,
+        ADD twice int GENERATED ALWAYS AS (2 * n) STORED`)
+      const task = await start(more).streaming()
+      await db.query('UPDATE t SET n = 5')
+      expect(await task.take(2)).toEqual([`r ${row}`, `u ${row}`])
     })
 
     test.each([

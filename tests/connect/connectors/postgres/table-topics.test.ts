@@ -11,6 +11,7 @@ import {
   deleteRecords,
   deleteTopics,
   EARLIEST,
+  LATEST,
   listOffsets,
   Producer,
 } from '../../../../client/api.ts'
@@ -500,10 +501,29 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     await says('DescribeConfigs and Delete')
     await snapshot(true)
     await says('as an administrator')
-    await grant()
-    await follow('as an administrator')
-    await emptied(admin)
     expect((await rest.call('DELETE', /call DELETE (\S+)/.exec(await status())![1]!)).status).toBe(204)
+    const offsetAt = async (timestamp: number) =>
+      (await listOffsets(admin, [{ topic, partition: 0, timestamp }])).map(
+        (one) => !one.error && one.offset,
+      )[0]
+    await whileStopped(async () => {
+      await deleteRecords(admin, [{ topic, partition: 0, offset: -1 }])
+      await snapshot(true)
+    })
+    await waitUntil(
+      async () => (await offsetAt(LATEST)) !== (await offsetAt(EARLIEST)),
+      'the rows are back',
+      PATIENCE_MS,
+    )
+    expect(await status()).not.toContain('older records')
+    await grant()
+    const formerStart = await offsetAt(EARLIEST)
+    await snapshot(true)
+    await waitUntil(
+      async () => (await offsetAt(EARLIEST)) !== formerStart,
+      'the task has emptied it',
+      PATIENCE_MS,
+    )
     await waitUntil(async () => !/warnings|trace/.test(await status()), 'the status is clean', PATIENCE_MS)
     await rest.call('DELETE', `/connectors/${name}`)
   }, 120_000)
