@@ -9646,9 +9646,11 @@ var Fetcher = class {
     this.#goOn(reader, "truncated", problem, offset, epoch);
   }
   #goOn(reader, why, problem, to, epoch = -1) {
-    if (this.#background.settings.autoOffsetReset === "none")
+    const { autoOffsetReset } = this.#background.settings;
+    if (autoOffsetReset === "none")
       return this.#readers.fail(reader, new NoPositionError(reader, why, problem));
-    this.#background.warn(`${problem} Going on ${to === "reset" ? "as auto.offset.reset says" : `at ${to}`}.`);
+    const next = to === "reset" ? `Retention may have deleted unread records. Going on with autoOffsetReset ${JSON.stringify(autoOffsetReset)}. To stop instead, set it to "none".` : `Going on at ${to}.`;
+    this.#background.warn(`${problem} ${next}`);
     reader.moveTo(to, epoch);
   }
 };

@@ -7543,7 +7543,7 @@ var Task = class {
   }
   #tooLarge(what, sizeBytes) {
     return new RangeError(
-      `${what} has ${sizeBytes} bytes, and may have ${this.#host.maxRecordBytes}. For more, raise max.request.size and the topic's max.message.bytes.`
+      `${what} has ${sizeBytes} bytes, and may have ${this.#host.maxRecordBytes}. For more, raise max.request.size, topic.max.message.bytes for new internal topics, and with kafka-configs the max.message.bytes of each existing internal and output topic.`
     );
   }
   #fail(subject, error) {

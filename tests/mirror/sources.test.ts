@@ -23,9 +23,9 @@ test("Redpanda's delete.retention.ms=-1 keeps tombstones for ever", async () => 
 })
 
 test('check names the broker settings that differ', async () => {
-  const two = await twoClusters({ 'offsets.retention.minutes': '129600' })
+  const two = await twoClusters({ 'offsets.retention.minutes': '129600', 'message.max.bytes': '5000000' })
   expect((await two.run('check')).staysBehind.filter((line) => line.includes('broker'))).toEqual([
-    expect.stringContaining('offsets.retention.minutes=129600, and this cluster has 10080'),
+    expect.stringContaining('message.max.bytes=5000000, and this cluster has 1048588'),
   ])
 })
 

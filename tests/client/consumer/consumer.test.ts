@@ -166,7 +166,7 @@ describe('the position', () => {
     for (const consumer of [lenient, strict]) consumer.assign([{ topic, partition: 0, offset: 9 }])
     expect(await takeValues(lenient, 1)).toEqual(['a'])
     expect(scene.warnings).toEqual([
-      `Partition ${topic}-0 has no offset 9. Going on as auto.offset.reset says.`,
+      `Partition ${topic}-0 has no offset 9. Retention may have deleted unread records. Going on with autoOffsetReset "earliest". To stop instead, set it to "none".`,
     ])
     await expect(strict.poll()).rejects.toMatchObject({ why: 'out of range' })
   })

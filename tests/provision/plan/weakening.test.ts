@@ -54,9 +54,9 @@ function safety(broker: Settings, topic: Settings): Record<string, number> {
     bytes: policy.includes('delete') ? limit(value('retention.bytes')) : Infinity,
     oldValues: Number(!policy.includes('compact')),
     synced: Number(value('flush.messages', 'log.flush.interval.messages') === '1'),
-    inSync: Number(value('min.insync.replicas', 'min.insync.replicas') ?? 1),
+    inSync: Number(value('min.insync.replicas', 'min.insync.replicas') ?? 2),
     tiered: topic.has('remote.storage.enable') ? limit(value('local.retention.ms')) : 0,
-    offsets: Number(broker.get('offsets.retention.minutes') ?? 10_080),
+    offsets: Number(broker.get('offsets.retention.minutes') ?? Infinity),
   }
 }
 

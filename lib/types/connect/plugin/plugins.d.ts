@@ -64,6 +64,7 @@ export interface SourceTopics {
     describe(topics: readonly string[]): Promise<TopicFacts[]>;
     /** Like `describe`, but it needs no permission to read their settings. */
     sizes(names: readonly string[]): Promise<TopicSize[]>;
+    isEmpty(topic: string): Promise<boolean>;
     /** Deletes all records of the topic, or says whether a missing permission or the cleanup policy prevents that. */
     empty(topic: string): Promise<'done' | 'permission' | 'policy'>;
     /** Passes the record with a made-up key through the transforms and the key converter. Undefined if they drop or refuse it. */

@@ -24,6 +24,7 @@ const KEPT = { 'retention.ms': String(30 * DAY_MS), 'flush.messages': '1' }
 const newPath = tempFolder()
 const bucket = new MemoryBucket()
 let fresh: RestoreScene
+let brief: RestoreScene
 let backup: OpenedBackup
 
 /** The topic gets one record that is ten days old. */
@@ -50,10 +51,15 @@ beforeAll(async () => {
   await old.client.deleteTopic('deleted')
   await catchUp(old.site)
   await old.stop()
-  fresh = scene({ 'log.retention.check.interval.ms': '20', 'log.initial.task.delay.ms': '0' })
+  fresh = scene({})
+  brief = scene({
+    'log.retention.ms': '1',
+    'log.retention.check.interval.ms': '20',
+    'log.initial.task.delay.ms': '0',
+  })
   backup = await openBackup(fresh.site)
 }, 60_000)
-afterAll(() => fresh.stop())
+afterAll(() => brief.stop())
 
 function planned(from: OpenedBackup, site: Partial<NewSettings> = {}, consent = {}) {
   const topics = placeAll(from, planCluster(from).topics, [{ id: 1, rack: null }])
@@ -77,22 +83,20 @@ function earlier(...entries: KeyValue[]): OpenedBackup {
 
 test('brokers with a shorter retention keep the records of a restored cluster, and of a restored topic', async () => {
   // Saves the wait for the old cluster, which has stopped.
-  const ask: typeof fresh.site.ask = (job, input) =>
-    job === 'requestUploads' ? Promise.resolve(false as never) : fresh.site.ask(job, input)
-  const { keptSettings } = await restoreCluster({ ...fresh.site, ask }, YES)
-  await restoreTopic((await fresh.start()).site, { topic: 'deleted' }, YES)
-  await withOldRecord(fresh, 'new')
+  const ask: typeof brief.site.ask = (job, input) =>
+    job === 'requestUploads' ? Promise.resolve(false as never) : brief.site.ask(job, input)
+  const { keptSettings } = await restoreCluster({ ...brief.site, ask }, YES)
+  await restoreTopic((await brief.start()).site, { topic: 'deleted' }, YES)
+  await withOldRecord(brief, 'new')
   await waitUntil(async () => {
-    await catchUp(fresh.site)
+    await catchUp(brief.site)
     return (
-      (await openBackup(fresh.site)).stored.find(({ name }) => name === 'new')?.partitions[0]?.startOffset ===
+      (await openBackup(brief.site)).stored.find(({ name }) => name === 'new')?.partitions[0]?.startOffset ===
       1
     )
   }, 'retention has run')
-  for (const topic of ['orders', 'deleted']) expect(await fresh.client.readAll(topic, 0)).toEqual(['old'])
-  expect(keptSettings).toContain(
-    'retention.ms: 2592000000 (30 days), instead of 604800000 (7 days), for topic orders',
-  )
+  for (const topic of ['orders', 'deleted']) expect(await brief.client.readAll(topic, 0)).toEqual(['old'])
+  expect(keptSettings).toContain('retention.ms: 2592000000 (30 days), instead of 1, for topic orders')
 }, 60_000)
 
 test('the manifests alone have the settings, and no object has a secret setting', () => {
@@ -135,11 +139,11 @@ test('a topic keeps no min.insync.replicas above its new number of replicas', ()
   const snapshot = {
     ...backup.snapshot!,
     takenAt: '2999-01-01',
-    brokerSettings: { 'min.insync.replicas': '2' },
+    brokerSettings: { 'min.insync.replicas': '3' },
   }
   const { configs, risks } = planned({ ...backup, snapshot })
   expect(configs).toEqual({})
-  expect(risks).toMatchObject([{ text: expect.stringContaining('min.insync.replicas: 2 → 1') }])
+  expect(risks).toMatchObject([{ text: expect.stringContaining('min.insync.replicas: 3 → 2') }])
 })
 
 test('a more open cluster is refused, and a stricter one is announced', () => {
