@@ -118,6 +118,11 @@ export const ALLOWED: readonly Allowed[] = [
     reason: 'where log.retention.ms is given, the hours that it stands in for are not shown',
   },
   {
+    case: 'configs: *',
+    path: /\.synonyms\.log\.cleaner\.delete\.retention\.ms/,
+    reason: 'the default differs, and is listed beside the value that was given',
+  },
+  {
     case: 'security: *ACL* the wrong code *',
     path: '*',
     reason: 'Apache Kafka trips over the code, or closes the connection; here the error says what is wrong',
