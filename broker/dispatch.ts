@@ -46,7 +46,7 @@ export type Dispatch = (frame: Buffer, connection: ConnectionInfo) => Promise<An
 
 /** Whether the request in `frame` may be served before earlier ones are answered. This must hold for all of them. */
 export function overlaps(frame: Buffer): boolean {
-  return frame.length >= 2 && frame.length <= (ROUTES.get(frame.readInt16BE(0))?.overlapsUpToBytes ?? 0)
+  return frame.length >= 2 && (ROUTES.get(frame.readInt16BE(0))?.inOneTurnUpToBytes ?? 0) > 0
 }
 
 export function createDispatch(
@@ -77,12 +77,15 @@ export function createDispatch(
     // Before the login, it is unknown whose quotas apply.
     const { isLoggingIn } = session
     const budget = new RequestBudget(session.identity.isBroker)
+    const isInTurns = overlaps(frame) && frame.length > route.inOneTurnUpToBytes
+    const admitNext = isInTurns ? connection.holdNext?.() : undefined
     const decoded = decodeBody(frame, reader.position, route, prefix.apiVersion, budget)
     const request = decoded instanceof Promise ? await decoded : decoded
     // Before that, the client's user or library is not known.
     const isKnown = !isLoggingIn && api !== ApiVersions
     const client = isKnown ? parts.clients?.request(connection, session, clientId, startedMs) : undefined
     const context = contextOf(parts, connection, session, prefix.apiVersion, clientId, budget, client)
+    context.admitNext = admitNext
     let busyMs = 0
     let outcome: RequestOutcome = 'answered'
     // The audit log reports failed logins, with reasons that the client must not see.
@@ -182,6 +185,7 @@ function contextOf(
     responseBytesLeft,
     client,
     waitedMs: undefined,
+    admitNext: undefined,
     throttledMs: 0,
   }
 }
@@ -243,8 +247,8 @@ function decodeBody(
   version: number,
   budget: RequestBudget,
 ): unknown {
-  const { api, overlapsUpToBytes, limits } = route
-  const atOnce = frame.length > overlapsUpToBytes ? ELEMENTS_AT_ONCE : undefined
+  const { api, inOneTurnUpToBytes, limits } = route
+  const atOnce = frame.length > inOneTurnUpToBytes ? ELEMENTS_AT_ONCE : undefined
   try {
     return api.request.decode(version, new ByteReader(frame, position, atOnce, limits))
   } catch (error) {

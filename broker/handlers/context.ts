@@ -80,6 +80,8 @@ export interface RequestContext extends BrokerParts, ConnectionInfo {
    * after its first `await` counts.
    */
   waitedMs?: number | undefined
+  /** Lets the connection's next request begin. Only set for a request that overlaps, but takes several turns. */
+  admitNext?: (() => void) | undefined
   /** The pause that a quota has imposed after the request. */
   throttledMs?: number
 }

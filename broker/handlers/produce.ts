@@ -4,8 +4,8 @@
  *
  * Requests may overlap, so the handler passes their batches to the log before it waits for anything. This keeps the
  * order of the requests. There are two exceptions. A transactional batch may first have to wait for the coordinator
- * of its transaction (transaction-guard.ts). A request that is too large to overlap is appended in several turns of
- * the event loop.
+ * of its transaction (transaction-guard.ts). A large request is appended in several turns of the event loop, and
+ * the next one waits for that.
  *
  * The mirror sends the batches of another cluster, with `mirrorState` (docs/design/mirror.md).
  *
@@ -60,12 +60,10 @@ const WITHOUT_LOG_START: ReadonlySet<string> = new Set([
   'KAFKA_STORAGE_ERROR',
 ])
 
-/**
- * Requests up to this size may overlap. The log has all of their batches before the broker looks at the next request.
- */
-export const OVERLAPS_UP_TO_BYTES = 256 * 1024
+/** The logs get all batches of a request up to this size at once. */
+export const IN_ONE_TURN_UP_TO_BYTES = 256 * 1024
 /** No more batches fit into such a request. If it names more partitions, it is invalid and loses its place in the order. */
-const MAX_OVERLAPPING_BATCHES = OVERLAPS_UP_TO_BYTES / BATCH_HEADER_BYTES
+const MAX_BATCHES_IN_ONE_TURN = IN_ONE_TURN_UP_TO_BYTES / BATCH_HEADER_BYTES
 /** How much of a larger request is appended in one turn of the event loop. This takes some milliseconds. */
 const BYTES_PER_TURN = 4 * 1024 * 1024
 /** The cost of a batch in addition to its size, in bytes. Even a small batch needs a write to a file of its own. */
@@ -77,9 +75,10 @@ export const produce: Handler<typeof Produce> = async (request, context) => {
   const appends = appendsOf(topics, production)
   let sizeBytes = 0
   for (const { records } of appends) sizeBytes += records?.length ?? 0
-  if (sizeBytes > OVERLAPS_UP_TO_BYTES || appends.length > MAX_OVERLAPPING_BATCHES) {
+  if (sizeBytes > IN_ONE_TURN_UP_TO_BYTES || appends.length > MAX_BATCHES_IN_ONE_TURN) {
     await inTurns(appends, BYTES_PER_TURN, (append) => append.begin(), costOf)
   } else for (const append of appends) append.begin()
+  context.admitNext?.()
   const answers = await production.answers()
   if (production.writtenMs !== undefined)
     context.waitedMs = context.clock.monotonicMs() - production.writtenMs

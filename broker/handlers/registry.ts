@@ -153,7 +153,7 @@ import { offsetCommit, offsetCommitFailed } from './offset-commit.ts'
 import { offsetDelete, offsetDeleteFailed } from './offset-delete.ts'
 import { offsetFetch, offsetFetchFailed } from './offset-fetch.ts'
 import { offsetForLeaderEpoch, offsetForLeaderEpochFailed } from './offset-for-leader-epoch.ts'
-import { OVERLAPS_UP_TO_BYTES, produce, produceFailed } from './produce.ts'
+import { IN_ONE_TURN_UP_TO_BYTES, produce, produceFailed } from './produce.ts'
 import { saslAuthenticate, saslAuthenticateFailed, saslHandshake, saslHandshakeFailed } from './sasl.ts'
 import { shareAcknowledge } from './share-acknowledge.ts'
 import { shareFetch } from './share-fetch.ts'
@@ -190,10 +190,10 @@ export interface Route {
   /** The lowest version that ApiVersions names. */
   readonly advertisedMin: number
   /**
-   * A request up to this size need not wait for the response to an earlier request up to this size. Its handler must
-   * do everything that depends on the order before it first waits. 0 means that every request waits.
+   * Above 0, a request need not wait for the response to an earlier one of its kind. Up to this size, its handler must
+   * do everything that depends on the order before it first waits. Above that size, it calls `admitNext` afterwards.
    */
-  readonly overlapsUpToBytes: number
+  readonly inOneTurnUpToBytes: number
   /** The broker closes the connection if a request has more array elements. */
   readonly limits: ElementLimits
   readonly handle: (request: unknown, context: RequestContext) => unknown
@@ -256,7 +256,7 @@ function handle<A extends AnyApi>(
   errorResponse: ErrorResponse<A>,
   options: {
     readonly advertisedMin?: number
-    readonly overlapsUpToBytes?: number
+    readonly inOneTurnUpToBytes?: number
     readonly audit?: audits.Audit<A>
   } = {},
 ): Route {
@@ -265,7 +265,7 @@ function handle<A extends AnyApi>(
     api,
     access,
     advertisedMin: options.advertisedMin ?? api.versions.min,
-    overlapsUpToBytes: options.overlapsUpToBytes ?? 0,
+    inOneTurnUpToBytes: options.inOneTurnUpToBytes ?? 0,
     limits: { ...limitsOf(api), longNames: MAX_LONG_NAMES },
     handle: (request, context) => {
       if (typeof access === 'object') demandOnCluster(context, access.cluster)
@@ -281,7 +281,7 @@ const routes: readonly Route[] = [
   // version 0.
   handle(Produce, 'in handler', produce, produceFailed, {
     advertisedMin: 0,
-    overlapsUpToBytes: OVERLAPS_UP_TO_BYTES,
+    inOneTurnUpToBytes: IN_ONE_TURN_UP_TO_BYTES,
   }),
   handle(Fetch, 'in handler', fetch, fetchFailed),
   handle(ListOffsets, 'in handler', listOffsets, listOffsetsFailed),

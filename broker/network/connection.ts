@@ -4,6 +4,7 @@
  *
  * - One request is in process at a time. Only Produce requests may overlap: their records reach the file together,
  *   and their responses reach the socket together.
+ * - A request that was received is served, even if its client has closed the connection meanwhile.
  * - The socket is not read while a request waits for its turn, or while the client does not read its responses. A
  *   fast sender then has to keep its data in its own buffers.
  * - request-memory.ts counts the memory that the connection takes up. It may delay reading, or close a connection
@@ -40,7 +41,7 @@ type Answer = Awaited<ReturnType<Serve>>
 
 /**
  * Whether a request may be served before the previous one is answered. This must hold for both requests. Work that
- * must be done in order has to be done by the time that `serve` returns its promise.
+ * must be done in order has to be done by the time that `serve` returns its promise, or under `holdNext`.
  */
 export type Overlaps = (frame: Buffer) => boolean
 
@@ -99,7 +100,7 @@ export interface ConnectionOptions {
   readonly onOpen?: OnOpen
   readonly onSlowSend?: OnSlowSend
   readonly onRefused?: OnRefused
-  /** Called once, when the connection is closed. */
+  /** Called once, when the connection is closed and no request waits any more. */
   readonly onClose: () => void
 }
 
@@ -121,6 +122,9 @@ export class Connection {
   /** Whether a response is waiting for the client to read it. */
   #sending = false
   #closing = false
+  #isReleased = false
+  /** Set while the last request in process keeps later ones from overlapping with it. */
+  #hold: symbol | undefined
   #isRestricted = false
   /** The connection is not read until this time; 0 if it is not muted. */
   #mutedUntilMs = 0
@@ -152,13 +156,14 @@ export class Connection {
       responseBytesLeft: () => options.memory.responseBytesLeft,
       receivedMs: () => this.#receivedMs,
       mute: (quietMs) => this.#mute(quietMs),
+      holdNext: () => this.#holdNext(),
       restrict: (maxFrameBytes) => this.#restrict(maxFrameBytes),
       close: () => this.close(),
       destroy: () => this.destroy(),
     }
     this.#lastActiveMs = options.clock.monotonicMs()
     socket.on('data', (chunk: Buffer) => this.#receive(chunk))
-    socket.on('end', () => this.destroy())
+    socket.on('end', () => socket.destroy())
     socket.on('error', (error) => this.#logger.debug({ err: error }, 'connection failed'))
     socket.on('close', () => this.#onClose())
     this.#scheduleIdleCheck(options.maxIdleMs)
@@ -193,6 +198,7 @@ export class Connection {
 
   /** Reads and drops what still arrives. Otherwise the client could get a reset instead of the last response. */
   #finish(): void {
+    if (this.#gone.signal.aborted) return this.#release()
     this.#socket.end()
     this.#socket.resume()
   }
@@ -201,15 +207,22 @@ export class Connection {
   destroy(): void {
     this.#closing = true
     this.#socket.destroy()
+    if (this.#gone.signal.aborted) this.#release()
   }
 
   #onClose(): void {
-    this.#closing = true
+    this.#gone.abort(new Error('the connection is closed'))
+    if (this.#closing || this.#waiting.length === 0) this.#release()
+    else this.#account.pause()
+  }
+
+  #release(): void {
+    if (this.#isReleased) return
+    this.#isReleased = this.#closing = true
     this.#cancelTimeout()
     this.#cancelUnmute()
     this.#waiting = []
     this.#account.close()
-    this.#gone.abort(new Error('the connection is closed'))
     this.#options.onClose()
   }
 
@@ -245,7 +258,9 @@ export class Connection {
       if (this.#inProcess.length > 0) answer.catch(() => {})
       this.#inProcess.push({ overlaps: mayOverlap, frame, answer })
     }
-    if (this.#waiting.length > 0 || this.#isMuted) {
+    if (this.#gone.signal.aborted && this.#waiting.length === 0) {
+      this.#release()
+    } else if (this.#waiting.length > 0 || this.#isMuted) {
       this.#stopReading()
     } else if (!this.#closing) {
       if (!this.#account.mayRead()) this.#socket.pause()
@@ -261,11 +276,21 @@ export class Connection {
 
   /** Whether one more request that may overlap can join the requests in process. */
   #hasRoomFor(frame: Buffer): boolean {
-    if (!this.#inProcess[0]!.overlaps) return false
+    if (!this.#inProcess[0]!.overlaps || this.#hold !== undefined) return false
     return (
       this.#inProcess.length < OVERLAPPING_REQUESTS ||
       this.#bytesInProcess + frame.length <= MAX_OVERLAPPING_BYTES
     )
+  }
+
+  #holdNext(): () => void {
+    const hold = (this.#hold = Symbol())
+    return () => {
+      if (this.#hold !== hold) return
+      this.#hold = undefined
+      // The request may not count as in process yet.
+      queueMicrotask(() => this.#serveWaiting())
+    }
   }
 
   /** Sends the responses of all requests in process, also of requests that arrive meanwhile. Never rejects. */
@@ -281,8 +306,9 @@ export class Connection {
           onSlowSend?.(request.frame, clock.monotonicMs() - fromMs)
         }
         this.#inProcess.shift()
+        if (this.#inProcess.length === 0) this.#hold = undefined
         this.#bytesInProcess -= request.frame.length
-        if (!this.#gone.signal.aborted) this.#account.answered(request.frame.length + FRAME_PREFIX_BYTES)
+        if (!this.#isReleased) this.#account.answered(request.frame.length + FRAME_PREFIX_BYTES)
         this.#lastActiveMs = this.#options.clock.monotonicMs()
         if (!this.#closing) this.#serveWaiting()
       }

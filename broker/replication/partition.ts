@@ -81,6 +81,9 @@ export interface ProgressListener {
   progressed(): void
 }
 
+/** The rest of an append with acks=0, which does not wait for the disk. */
+const UNHEARD: AppendOutcome = { resolve: () => {}, reject: () => {} }
+
 export class Partition {
   readonly topic: string
   readonly index: number
@@ -387,8 +390,14 @@ export class Partition {
     }
     this.#writes.begin()
     this.log.beginAppend(records, this.leaderEpoch, options, {
-      // Followers fetch and sync the batch while this broker syncs it.
-      syncing: () => this.#notify(),
+      syncing: (info) => {
+        // Followers fetch and sync the batch while this broker syncs it.
+        this.#notify()
+        if (options.acks !== 0) return
+        outcome.written?.()
+        outcome.resolve(info)
+        outcome = UNHEARD
+      },
       resolve: (info) => {
         this.#writes.end()
         outcome.written?.()

@@ -33,6 +33,8 @@ export interface ConnectionInfo {
   readonly receivedMs?: () => number
   /** Stops reading the connection for this long (KIP-219). Requests in process are still answered. */
   readonly mute: (quietMs: number) => void
+  /** Keeps later requests from overlapping with the one that is being passed to the broker, until the result is called. */
+  readonly holdNext?: () => () => void
 }
 
 /** The connection, as logins and sessions see it. */

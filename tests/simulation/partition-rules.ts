@@ -90,7 +90,7 @@ function checkAppends(): void {
       if (partition === undefined) return begin.call(this, records, epoch, append, outcome)
       must(partition.isLeader && epoch === partition.leaderEpoch, partition, `appends in epoch ${epoch}`)
       begin.call(this, records, epoch, append, {
-        syncing: () => outcome.syncing?.(),
+        syncing: (info) => outcome.syncing?.(info),
         reject: (error) => outcome.reject(error),
         resolve: (info) => {
           must(info.lastOffset < this.logEndOffset, partition, `offset ${info.lastOffset} is not written`)

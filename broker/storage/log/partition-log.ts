@@ -138,7 +138,7 @@ export interface AppendInfo {
 
 export interface AppendOutcome extends Outcome<AppendInfo> {
   /** Called if the batch is in the file, and the append now waits for the disk. */
-  syncing?(): void
+  syncing?(info: AppendInfo): void
 }
 
 /** The result for a batch that was appended now, so not for a duplicate. */
@@ -484,7 +484,7 @@ export class PartitionLog {
       // Without followers, the high watermark has passed the batch by now.
       const isAwaited = this.#highWatermark <= info.lastOffset && info.lastOffset + 1 === this.logEndOffset
       if (isAwaited && !info.duplicate && !this.#guard.isClosed) this.#options.recent.keep(this, batch)
-      if (flushed !== undefined) outcome.syncing?.()
+      if (flushed !== undefined) outcome.syncing?.(info)
     }
     return { resolve, reject }
   }

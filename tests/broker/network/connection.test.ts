@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { duplexPair } from 'node:stream'
 import { Connection, type Overlaps, type Serve } from '../../../broker/network/connection.ts'
 import type { ConnectionInfo } from '../../../common/protocol/connection-info.ts'
@@ -27,6 +28,8 @@ interface Scene {
   readonly sendTogether: (texts: readonly string[]) => void
   readonly closed: () => boolean
   readonly hangUp: () => void
+  /** The broker learns of this even while it does not read. */
+  readonly reset: () => void
 }
 
 function connect(
@@ -65,6 +68,7 @@ function connect(
     sendTogether: (texts) => void client.write(Buffer.concat(texts.map(framed))),
     closed: () => closed,
     hangUp: () => client.destroy(),
+    reset: () => server.destroy(),
   }
 }
 
@@ -92,6 +96,35 @@ function connectSlowly(serve: Serve) {
 const echo: Serve = (frame) => Promise.resolve([Buffer.from(`<${frame.toString()}>`)])
 
 describe('a connection', () => {
+  test('serves the requests that it has received, even if the client is gone by their turn', async () => {
+    const served: string[] = []
+    const scene = connect(async (frame, { signal }) => {
+      served.push(frame.toString())
+      if (!signal.aborted) await once(signal, 'abort')
+      return [frame]
+    })
+    scene.sendTogether(['a', 'b', 'c'])
+    await waitUntil(() => served.length === 1, 'the first waits')
+    scene.reset()
+    await waitUntil(scene.closed, 'it is closed')
+    expect(served).toEqual(['a', 'b', 'c'])
+  })
+
+  test('lets a request overlap only when the one before has admitted it', async () => {
+    const admits: (() => void)[] = []
+    const scene = connect((_, { holdNext }) => new Promise(() => void admits.push(holdNext!())), {
+      overlaps: () => true,
+    })
+    scene.sendTogether(['a', 'b', 'c'])
+    await waitUntil(() => admits.length > 0, 'the first is served')
+    expect(admits).toHaveLength(1)
+    admits[0]!()
+    await waitUntil(() => admits.length > 1, 'the second is served')
+    admits[0]!()
+    await new Promise((resolve) => setImmediate(resolve))
+    expect(admits).toHaveLength(2)
+  })
+
   test('sends the response when it is muted, but serves no more requests until the time is over', async () => {
     const served: string[] = []
     const scene = connect(

@@ -68,6 +68,15 @@ describe('a leader with flush.messages=1', () => {
     expect(partition.highWatermark).toBe(3)
   })
 
+  test('does not let acks=0 wait for the disk, and still shows only synced records', async () => {
+    files.holdSyncs('/')
+    await scene.partition.append(batchOf(3), { ...all, acks: 0 })
+    for (const id of [2, 3]) scene.fetchAs(id, 3)
+    expect(scene.partition.highWatermark).toBe(0)
+    files.heal()
+    await waitUntil(() => scene.partition.highWatermark === 3, 'the high watermark moves')
+  })
+
   test('syncs records whose append found too many open files, without another append', async () => {
     files.fail('/', 'EMFILE', ['sync'])
     await expect(scene.partition.append(batchOf(3), all)).rejects.toThrow('too many files')
