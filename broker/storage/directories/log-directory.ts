@@ -22,6 +22,7 @@ import {
   uniqueHex,
 } from '../file-names.ts'
 import { type Files, isNoSpace, replaceFile } from '../files.ts'
+import { markerOf, missingJournals, readJournal } from '../log/journal-file.ts'
 import { Journal } from '../log/journal.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { Evidence } from '../log/recovery.ts'
@@ -137,13 +138,38 @@ export class LogDirectory {
     })
   }
 
+  /** Call this before the logs are opened. */
+  readJournal(): void {
+    for (const file of missingJournals(this.#files, this.path)) {
+      // Release 0.6 removes a journal, but not its marker.
+      if (this.completeness.since === undefined && this.completeness.syncedSince !== undefined) {
+        this.#logger.warn({ file }, 'a file of the journal is gone: other replicas must supply its records')
+        this.completeness.forget()
+      }
+      this.#files.remove(markerOf(file))
+    }
+    if (this.stoppedCleanly) return
+    this.journaled = readJournal(this.#files, this.path, ({ isDamaged, ...fields }) => {
+      if (!isDamaged) return this.completeness.forgetUnsynced()
+      this.#logger.warn(
+        fields,
+        'the journal is damaged from here on: other replicas must supply its later records',
+      )
+      this.completeness.forget()
+    })
+  }
+
   /** What the checkpoints said about a partition at the start of the broker. */
-  evidenceOf(name: string): Omit<Evidence, 'isReplicated'> {
+  evidenceOf(name: string, journaledEnd = 0): Omit<Evidence, 'isReplicated'> {
     const local = this.noted.get(name)?.localStartOffset
     return {
       startOffset: local === -1 || !this.#hadStartOffsets ? 'unknown' : this.startOffsets.get(name),
       localStartOffset: local === -1 ? undefined : local,
-      endOffset: Math.max(this.recoveryPoints.get(name) ?? 0, this.highWatermarks.get(name) ?? 0),
+      endOffset: Math.max(
+        this.recoveryPoints.get(name) ?? 0,
+        this.highWatermarks.get(name) ?? 0,
+        journaledEnd,
+      ),
       mayHaveLostWrites: this.#mayHaveLostWrites,
     }
   }

@@ -34,7 +34,7 @@ import { takeOverDirectories, unlessOffline } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
 import { readPartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
 import { isStaged, readStaged, stagedPath, stagingFolders } from './staged-logs.ts'
-import { journalKey, readJournal } from '../log/journal-file.ts'
+import { journaledEnd, journalKey } from '../log/journal-file.ts'
 import { PartitionLog } from '../log/partition-log.ts'
 import { RecentBatches } from '../log/recent-batches.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -182,7 +182,10 @@ export class LogManager {
     for (const directory of directories)
       await unlessOffline(directory.health, () => this.#replaceRemovedLogs(directory))
     for (const directory of directories)
-      await unlessOffline(directory.health, () => directory.checkpointRecoveredEnds())
+      await unlessOffline(directory.health, async () => {
+        await directory.completeness.save([...this.#failed])
+        await directory.checkpointRecoveredEnds()
+      })
     const reasons = healths.flatMap(({ offlineReason }) => offlineReason ?? [])
     if (reasons.length === healths.length) {
       throw new Error(`no log directory can be used: ${reasons.join('; ')}`, {
@@ -199,12 +202,22 @@ export class LogManager {
    * some when the machine restarted.
    */
   completeSince(): number | undefined {
-    let latest = 0
-    for (const { completeness } of this.#directories) {
-      if (completeness.since === undefined) return undefined
-      latest = Math.max(latest, completeness.since)
-    }
-    return latest
+    return latestOf(this.#directories.map(({ completeness }) => completeness.since))
+  }
+
+  /** Like `completeSince`, but only for the acknowledged records of logs with `flush.messages=1`. A power cut does not end it. */
+  syncedSince(): number | undefined {
+    return latestOf(this.#directories.map(({ completeness }) => completeness.syncedSince))
+  }
+
+  /** Ends both kinds of completeness of one directory at once. Resolves when that survives a power cut. */
+  async distrust(path: string): Promise<void> {
+    const directory = this.#directories.find((candidate) => candidate.path === path)
+    if (directory === undefined) return
+    await unlessOffline(directory.health, () => {
+      directory.completeness.forget()
+      return directory.completeness.save([])
+    })
   }
 
   /** Call this when the broker has registered at `revision`. From then on its directories are complete. */
@@ -328,14 +341,7 @@ export class LogManager {
     const startedMs = this.#options.clock.monotonicMs()
     const partitions = directory.partitions()
     await this.#files.syncDirectory(directory.path)
-    if (!directory.stoppedCleanly)
-      directory.journaled = readJournal(this.#files, directory.path, (file, position) => {
-        this.#options.logger.warn(
-          { file, position },
-          'the journal is torn or damaged from here on: other replicas must supply its later records',
-        )
-        directory.completeness.forget()
-      })
+    directory.readJournal()
     await atOnce(OPENED_AT_ONCE, partitions, async (at) => {
       if (!(await this.moves.isCurrent(directory, at))) return
       const log = await this.#openLog(directory, this.#toOpen(at, await this.#topicIdOf(directory, at)))
@@ -394,6 +400,8 @@ export class LogManager {
   ): Promise<PartitionLog> {
     const at = { topic, partition }
     const name = partitionDirectoryName(topic, partition)
+    const key = journalKey({ ...at, topicId })
+    const isSynced = topicConfig.get('flush.messages') === 1
     const log = await PartitionLog.open({
       ...at,
       topicId,
@@ -403,8 +411,9 @@ export class LogManager {
       files: this.#files,
       health: directory.health,
       journal: directory.journal,
-      onRestore: () => directory.completeness.forget(),
-      journaled: () => directory.journaled.get(journalKey({ ...at, topicId })) ?? [],
+      onRestore: (isLoss) =>
+        isLoss && isSynced ? directory.completeness.forget() : directory.completeness.forgetUnsynced(),
+      journaled: () => directory.journaled.get(key) ?? [],
       recent: this.#recent,
       stateLimits: this.#options.stateLimits,
       producerPool: this.producerPool,
@@ -418,7 +427,7 @@ export class LogManager {
       stoppedCleanly: closedWithStart === undefined ? directory.stoppedCleanly : true,
       evidence: {
         ...(closedWithStart === undefined
-          ? directory.evidenceOf(name)
+          ? directory.evidenceOf(name, journaledEnd(directory.journaled, key))
           : { startOffset: undefined, localStartOffset: undefined, endOffset: 0, mayHaveLostWrites: false }),
         isReplicated: (this.#options.replicasOf?.(at)?.length ?? 1) > 1,
       },
@@ -675,6 +684,10 @@ export class LogManager {
     this.#logger.error({ directory: directory.path, err: failed.reason }, 'log directory not closed cleanly')
     return directory.abandon()
   }
+}
+
+function latestOf(revisions: readonly (number | undefined)[]): number | undefined {
+  return revisions.every((revision) => revision !== undefined) ? Math.max(0, ...revisions) : undefined
 }
 
 function completeIndexes(log: PartitionLog): void {

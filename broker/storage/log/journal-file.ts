@@ -4,14 +4,21 @@
  *   .journal-N   rounds, then zeros. A higher N is newer.
  *   round        CRC-32C of the entries uint32 | size of the entries uint32 | entries
  *   entry        size of the key uint16 | size of the batches uint32 | key | batches, as the segment has them
+ *   end          an entry whose key is "end KEY", and that has an offset int64 in the place of batches
+ *   journal-N.exists   empty. It shows that `.journal-N` is missing, as in a copy that has left out hidden files.
  *
- * An entry without batches voids the earlier entries with its key.
+ * An entry without batches voids the earlier entries and ends with its key.
  */
+import { dirname } from 'node:path'
 import { crc32c } from '../../../common/protocol/crc32c.ts'
+import { readInt64, writeInt64 } from '../../../common/protocol/int64.ts'
 import { type BatchView, eachBatch } from '../../../common/protocol/record-batch.ts'
 import type { Files } from '../files.ts'
 
 const NAME = /^\.journal-(\d+)$/
+const MARKER = /^journal-(\d+)\.exists$/
+const END = 'end '
+const MAX_KEY_BYTES = 512
 const ROUND_HEADER_BYTES = 8
 const ENTRY_HEADER_BYTES = 6
 
@@ -31,11 +38,39 @@ export function journalPath(directory: string, number: number): string {
 
 /** The files that exist, oldest first. */
 export function journalPaths(files: Files, directory: string): string[] {
-  const numbers = files.list(directory).flatMap(({ name }) => NAME.exec(name)?.[1] ?? [])
+  return pathsNamedBy(NAME, files, directory)
+}
+
+/** The files that only have their markers. */
+export function missingJournals(files: Files, directory: string): string[] {
+  return pathsNamedBy(MARKER, files, directory).filter((path) => !files.exists(path))
+}
+
+function pathsNamedBy(pattern: RegExp, files: Files, directory: string): string[] {
+  const numbers = files.list(directory).flatMap(({ name }) => pattern.exec(name)?.[1] ?? [])
   return numbers
     .map(Number)
     .sort((a, b) => a - b)
     .map((number) => journalPath(directory, number))
+}
+
+export function markerOf(path: string): string {
+  return path.replace(/\.(journal-\d+)$/, '$1.exists')
+}
+
+/** Makes the name of a new file durable, and then its marker. */
+export async function markJournal(files: Files, path: string): Promise<void> {
+  await files.syncDirectory(dirname(path))
+  files.open(markerOf(path), { create: true }).close()
+  await files.syncDirectory(dirname(path))
+}
+
+/** Removes the marker, and then the file. */
+export async function removeJournal(files: Files, path: string): Promise<void> {
+  for (const one of [markerOf(path), path]) {
+    await files.removeAside(one)
+    await files.syncDirectory(dirname(path))
+  }
 }
 
 export function encodeRound(entries: readonly JournalEntry[]): Buffer {
@@ -55,42 +90,77 @@ export function encodeRound(entries: readonly JournalEntry[]): Buffer {
   return round
 }
 
-/** Stops at a round that is torn or damaged. Nothing in a torn round was acknowledged, because its sync has not ended. */
-function* entriesOf(file: Buffer, onBad: (position: number) => void): Generator<JournalEntry> {
-  for (let at = 0; at + ROUND_HEADER_BYTES < file.length;) {
-    const start = at + ROUND_HEADER_BYTES
-    const end = start + file.readUInt32BE(at + 4)
-    if (end === start) return
-    if (end > file.length || crc32c(file.subarray(start, end)) !== file.readUInt32BE(at)) {
-      onBad(at)
-      return
-    }
-    for (at = start; at < end;) {
-      const keyStart = at + ENTRY_HEADER_BYTES
-      const keyEnd = keyStart + file.readUInt16BE(at)
-      at = keyEnd + file.readUInt32BE(at + 2)
-      yield { key: file.toString('latin1', keyStart, keyEnd), batches: file.subarray(keyEnd, at) }
-    }
+/** Says that the segments of the log with `key` were synced up to `durableOffset`. */
+export function endEntry(key: string, durableOffset: number): JournalEntry {
+  const batches = Buffer.allocUnsafe(8)
+  writeInt64(batches, durableOffset, 0)
+  return { key: END + key, batches }
+}
+
+/** Returns where the intact round at `at` ends, or undefined if there is none. */
+function endOfRound(file: Buffer, at: number): number | undefined {
+  const start = at + ROUND_HEADER_BYTES
+  if (start + ENTRY_HEADER_BYTES > file.length) return undefined
+  const end = start + file.readUInt32BE(at + 4)
+  const keyBytes = file.readUInt16BE(start)
+  const firstEnd = start + ENTRY_HEADER_BYTES + keyBytes + file.readUInt32BE(start + 2)
+  const fits = keyBytes > 0 && keyBytes <= MAX_KEY_BYTES && firstEnd <= end && end <= file.length
+  return fits && crc32c(file.subarray(start, end)) === file.readUInt32BE(at) ? end : undefined
+}
+
+function* entriesIn(file: Buffer, round: number, end: number): Generator<JournalEntry> {
+  for (let at = round + ROUND_HEADER_BYTES; at < end;) {
+    const keyStart = at + ENTRY_HEADER_BYTES
+    const keyEnd = keyStart + file.readUInt16BE(at)
+    at = keyEnd + file.readUInt32BE(at + 2)
+    yield { key: file.toString('latin1', keyStart, keyEnd), batches: file.subarray(keyEnd, at) }
   }
 }
 
-/** Returns the batches of each key, oldest first. */
+/**
+ * Whether the bytes at `position` were synced, so that no power cut has torn them. Only ends and one round of copies
+ * wait for a sync at a time. What this finds is not used otherwise, because a record may look like a round.
+ */
+function wasSynced(file: Buffer, position: number): boolean {
+  let later = 0
+  for (let at = position; at < file.length && later < 2;) {
+    const end = endOfRound(file, at)
+    if (end !== undefined && entriesIn(file, at, end).some(({ key }) => !key.startsWith(END))) later += 1
+    at = end ?? at + 1
+  }
+  return later === 2
+}
+
+/** Returns the entries of each key, oldest first. Reads each file up to its first round that is torn or damaged. */
 export function readJournal(
   files: Files,
   directory: string,
-  onBadRound?: (file: string, position: number) => void,
+  onBadRound?: (bad: { file: string; position: number; isDamaged: boolean }) => void,
 ): Map<string, Buffer[]> {
   const journaled = new Map<string, Buffer[]>()
   for (const path of journalPaths(files, directory)) {
-    for (const { key, batches } of entriesOf(files.readFile(path) ?? Buffer.alloc(0), (at) =>
-      onBadRound?.(path, at),
-    )) {
-      if (batches.length === 0) journaled.delete(key)
-      else if (journaled.has(key)) journaled.get(key)!.push(batches)
-      else journaled.set(key, [batches])
+    const file = files.readFile(path) ?? Buffer.alloc(0)
+    let position = 0
+    for (let end; (end = endOfRound(file, position)) !== undefined; position = end) {
+      for (const { key, batches } of entriesIn(file, position, end)) {
+        if (batches.length === 0) for (const voided of [key, END + key]) journaled.delete(voided)
+        else if (journaled.has(key)) journaled.get(key)!.push(batches)
+        else journaled.set(key, [batches])
+      }
     }
+    if (file.subarray(position).some((byte) => byte !== 0))
+      onBadRound?.({ file: path, position, isDamaged: wasSynced(file, position) })
   }
   return journaled
+}
+
+/** The offset up to which the log with `key` was durable, according to its copies and ends. 0 if it has none. */
+export function journaledEnd(journaled: ReadonlyMap<string, readonly Buffer[]>, key: string): number {
+  let end = 0
+  for (const noted of journaled.get(END + key) ?? []) end = Math.max(end, readInt64(noted, 0))
+  for (const batches of journaled.get(key) ?? [])
+    for (const batch of eachBatch(batches)) end = Math.max(end, batch.lastOffset + 1)
+  return end
 }
 
 /**

@@ -9,7 +9,14 @@ import { atOnce } from '../../../common/runtime/at-once.ts'
 import type { Logger } from '../../../common/runtime/logger.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
 import type { Files, OpenFile } from '../files.ts'
-import { encodeRound, type JournalEntry, journalPath, journalPaths } from './journal-file.ts'
+import {
+  encodeRound,
+  type JournalEntry,
+  journalPath,
+  journalPaths,
+  markJournal,
+  removeJournal,
+} from './journal-file.ts'
 
 export const JOURNAL_FILE_BYTES = 32 * 1024 * 1024
 /** A round takes no more logs once it has this size, because the event loop copies it. */
@@ -113,7 +120,7 @@ export class Journal {
     for (const [log] of copies) target.logs.set(log.key, log)
     write(target, encodeRound(entries))
     await target.file.sync()
-    if (!target.hasDurableName) await this.#files.syncDirectory(this.#health.path)
+    if (!target.hasDurableName) await markJournal(this.#files, target.file.path)
     target.hasDurableName = true
     for (const [, copy] of copies) copy.synced()
   }
@@ -144,19 +151,14 @@ export class Journal {
     this.#health.mustBeOnline()
     if (this.#isStopped) return
     former.file.close()
-    await this.#health.repeatable(former.file.path, () => this.#remove(former.file.path))
+    await this.#health.repeatable(former.file.path, () => removeJournal(this.#files, former.file.path))
     this.#former = undefined
-  }
-
-  /** Files go one by one, oldest first, because a later one may void entries of an earlier one. */
-  async #remove(path: string): Promise<void> {
-    await this.#files.removeAside(path)
-    await this.#files.syncDirectory(this.#health.path)
   }
 
   /** Removes all files, also those of an earlier process. All logs must be flushed, and none may be in use. */
   async clear(): Promise<void> {
-    for (const path of journalPaths(this.#files, this.#health.path)) await this.#remove(path)
+    // One by one, oldest first, because a later file may void entries of an earlier one.
+    for (const path of journalPaths(this.#files, this.#health.path)) await removeJournal(this.#files, path)
   }
 
   /** Takes no more copies, and keeps the files. Call this before the logs close, because they may fail to flush. */

@@ -96,8 +96,8 @@ export interface PartitionLogOptions {
   readonly journal: Journal
   /** The log's batches in the journal that the last process has left. Only recovery calls this. */
   readonly journaled: () => readonly Buffer[]
-  /** Recovery needs the journal, or finds the log too short. So the volume has lost writes, even if the machine has not restarted. */
-  readonly onRestore: () => void
+  /** The volume has lost writes, even if the machine has not restarted. With `isLoss`, the log lacks records that it had. */
+  readonly onRestore: (isLoss: boolean) => void
   /** Shared by all logs of the broker. */
   readonly recent: RecentBatches
   readonly stateLimits?: StateLimits | undefined

@@ -66,7 +66,7 @@ export interface RecoveryOptions {
   readonly stoppedCleanly: boolean
   readonly indexIntervalBytes: number
   readonly journaled: () => readonly Buffer[]
-  readonly onRestore: () => void
+  readonly onRestore: (isLoss: boolean) => void
 }
 
 /** The segments in order, if any. With `changed`, files and file names still need a sync. */
@@ -167,7 +167,7 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
   const known = named.reduce((highest, offset) => Math.max(highest, offset), evidence?.endOffset ?? 0)
   const reached = Math.max(known, ...removed.map((base) => base + 1))
   // Other replicas may have acknowledged records that this one lacks.
-  if (end < reached) options.onRestore()
+  if (end < reached) options.onRestore(true)
   const formerEnd = end < reached && !wasCut && isRemovalAt(end) ? reached : 0
   return { segments, changed, gaps, formerEnd, firstRemoved: Math.min(...removed), wasTrimming }
 }
@@ -312,7 +312,7 @@ function rebuildSegment(
     lastEpoch === undefined ? [] : continuation(options.journaled(), segment.endOffset, lastEpoch)
   const lost = copies.filter(({ baseOffset }) => baseOffset < nextBase)
   if (lost.length > 0) {
-    options.onRestore()
+    options.onRestore(false)
     segment.append(lost, options)
     for (const aborted of lost.map(takeNote)) if (aborted !== undefined) segment.addAborted(aborted)
     const fields = { file: segment.path, from: lost[0]!.baseOffset, endOffset: segment.endOffset }
@@ -320,7 +320,7 @@ function rebuildSegment(
   }
   if (result.problem === undefined) return false
   // Acknowledged records may be gone, so this replica must not lead as if it had them all.
-  if (result.isDamaged) options.onRestore()
+  if (result.isDamaged) options.onRestore(false)
   logger.warn(
     {
       file: segment.path,

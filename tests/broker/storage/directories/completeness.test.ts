@@ -45,15 +45,31 @@ test('a directory stays complete over a reboot after a clean stop', async () => 
 test('a clean stop does not make an incomplete directory complete', async () => {
   await open('boot 1').confirm(7)
   // The broker starts, and stops before it confirms the directory.
-  expect(open('boot 2').since).toBeUndefined()
-  expect(open('boot 2', true).since).toBeUndefined()
+  await open('boot 2').save([])
+  expect(open('boot 2', true)).toMatchObject({ since: undefined, syncedSince: 7 })
+})
+
+test('the synced logs stay complete over reboots and lost writes', async () => {
+  await open('boot 1').confirm(7)
+  await open('boot 2').confirm(20)
+  const third = open('boot 2')
+  expect(third).toMatchObject({ since: 20, syncedSince: 7 })
+  third.forgetUnsynced()
+  await third.save([])
+  expect(open('boot 2')).toMatchObject({ since: undefined, syncedSince: 7 })
+})
+
+test('the file of release 0.6 says nothing about synced logs after a reboot', () => {
+  writeFileSync(path.join(directory, '.complete-since'), '{"bootId":"boot 1","revision":7}')
+  expect(open('boot 1').syncedSince).toBe(7)
+  expect(open('boot 2').syncedSince).toBeUndefined()
 })
 
 test('a failed directory does not count as complete', async () => {
   const first = open('boot 1')
   await first.confirm(7)
   first.forget()
-  expect(open('boot 1').since).toBeUndefined()
+  expect(open('boot 1')).toMatchObject({ since: undefined, syncedSince: undefined })
 })
 
 test('a directory notes which others have failed, and stays complete itself', async () => {

@@ -1,0 +1,49 @@
+/** What recovery reads from the files of a journal. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { nodeFiles } from '../../../../broker/storage/files.ts'
+import {
+  encodeRound,
+  endEntry,
+  journaledEnd,
+  type JournalEntry,
+  journalPath,
+  readJournal,
+} from '../../../../broker/storage/log/journal-file.ts'
+import { stampBatch } from '../../../../common/protocol/record-batch.ts'
+import { clientBatch } from '../../../support/log-scene.ts'
+
+let directory: string
+beforeEach(() => {
+  directory = mkdtempSync(path.join(tmpdir(), 'journal-file-'))
+})
+afterEach(() => rmSync(directory, { recursive: true }))
+
+function copy(key: string, offset: number): JournalEntry {
+  const batches = clientBatch(['a'])
+  stampBatch(batches, 0, offset, 0)
+  return { key, batches }
+}
+
+const rounds = (...entries: JournalEntry[]): Buffer => Buffer.concat(entries.map((one) => encodeRound([one])))
+
+test('copies and ends show how far a log was durable, until they are voided', () => {
+  const voided = { key: 'c', batches: Buffer.alloc(0) }
+  const entries = [copy('a', 3), endEntry('a', 9), endEntry('b', 2), copy('b', 2), endEntry('c', 5), voided]
+  writeFileSync(journalPath(directory, 0), rounds(...entries))
+  const journaled = readJournal(nodeFiles, directory)
+  expect(['a', 'b', 'c'].map((key) => journaledEnd(journaled, key))).toEqual([9, 3, 0])
+})
+
+test.each([
+  ['torn', 'nothing', [], false],
+  ['torn', 'what waited for the same sync', [endEntry('a', 2), copy('a', 2), endEntry('b', 1)], false],
+  ['damaged', 'a round that was synced', [copy('a', 1), copy('a', 2)], true],
+])('a bad round counts as %s if %s follows', (_as, _what, later, isDamaged) => {
+  const file = journalPath(directory, 0)
+  writeFileSync(file, rounds(copy('a', 0), ...later).fill(0, 0, 20))
+  const bad: unknown[] = []
+  expect(readJournal(nodeFiles, directory, (round) => bad.push(round)).size).toBe(0)
+  expect(bad).toEqual([{ file, position: 0, isDamaged }])
+})
