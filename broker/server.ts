@@ -54,7 +54,8 @@ import { Peer } from './network/peer.ts'
 import { RequestMemory } from './network/request-memory.ts'
 import type { BrokerTls } from './network/tls/broker-tls.ts'
 import { hasCrcInstruction } from '../common/protocol/crc32c.ts'
-import { logEnds } from './replication/log-ends.ts'
+import { Generations } from './replication/generations.ts'
+import { LogEndsReport } from './replication/log-ends.ts'
 import { ReplicaManager } from './replication/replica-manager.ts'
 import { Scrub } from './replication/scrub.ts'
 import { replicationThrottles } from './replication/replication-throttle.ts'
@@ -66,6 +67,7 @@ import type { Clock } from '../common/runtime/clock.ts'
 import type { Logger } from '../common/runtime/logger.ts'
 import { Metrics } from '../common/runtime/metrics.ts'
 import { watchProcess } from '../common/runtime/process-metrics.ts'
+import { repeat } from '../common/runtime/repeat.ts'
 import { reportClock } from '../common/runtime/report-clock.ts'
 import { Security } from './security/security.ts'
 import { checkBrokerRights, checkSecuritySettings } from './security/start-checks.ts'
@@ -87,6 +89,8 @@ const QUORUM_WAIT_LOGGED_EVERY_MS = 5_000
 /** A broker that stops does not wait for a quorum that has been silent for this long. */
 const QUORUM_SILENT_MS = 2_000
 const SILENCE_CHECK_MS = 100
+/** How often the broker reviews what its registration says about its logs. */
+const LOGS_REVIEW_MS = 1_000
 /** The part of `controlled.shutdown.timeout.ms` in which followers may catch up. The rest is for the elections. */
 const DRAIN_SHARE = 2 / 3
 /** After handing over its leaderships, the broker serves clients for this long, to tell them the new leaders. */
@@ -255,7 +259,8 @@ export class BrokerServer {
     await parts.security.start()
     await this.#serveMetrics(parts, logs)
     await this.#openListeners(parts)
-    const registration = await this.#register(metadata, parts.replicas, logs)
+    const generations = await this.#openGenerations(metadata, logs)
+    const registration = await this.#register(parts, logs, generations)
     encryption.watch.onChange((missing) => void registration.setMissingKeys(missing))
     this.#closers.push('replicas', () => parts.replicas.close())
     this.#startBackup(parts, logs, clock)
@@ -286,8 +291,14 @@ export class BrokerServer {
     this.#closers.push('share groups', () => parts.shares.close())
     this.#stalls.start({ ...parts, listeners: this.#listeners, connections: this.#connections })
     this.#closers.push('watch for stalls', () => this.#stalls.close())
-    this.#closers.push('leaderships', () => this.#handOver(parts, registration))
-    if (this.#backup) this.#closers.push('last restore point', () => this.#backup!.takeLastPoint())
+    this.#closers.push('leaderships', async () => {
+      if (generations.isReverted) return registration.close()
+      await this.#handOver(parts, registration)
+    })
+    if (this.#backup)
+      this.#closers.push('last restore point', () =>
+        generations.isReverted ? undefined : this.#backup!.takeLastPoint(),
+      )
     const listeners = this.#endpoints.map(({ listener, host, port }) => `${listener}://${host}:${port}`)
     const startMs = Math.round(this.#options.clock.monotonicMs() - startedMs)
     this.#logger.info({ clusterId, listeners, startMs }, 'broker started')
@@ -615,26 +626,49 @@ export class BrokerServer {
     await this.#connections.closeAll(IN_FLIGHT_GRACE_MS)
   }
 
-  async #register(
-    metadata: ClusterMetadata,
-    replicas: ReplicaManager,
-    logs: LogManager,
-  ): Promise<Registration> {
-    const { config } = this.#options
+  async #openGenerations(metadata: ClusterMetadata, logs: LogManager): Promise<Generations> {
+    const generations = await Generations.open({
+      ...this.#options,
+      brokerId: this.#options.config.brokerId,
+      metadata,
+      logs,
+      files: this.#stalls.files,
+      logger: this.#logger,
+    })
+    this.#closers.push('generations', () => generations.close(metadata.silentMs() <= QUORUM_SILENT_MS))
+    return generations
+  }
+
+  async #register(parts: BrokerParts, logs: LogManager, generations: Generations): Promise<Registration> {
+    const { config, clock } = this.#options
+    const { metadata, replicas } = parts
+    const { outdated } = generations
     this.#checkNotStopped()
-    const ends = logEnds(metadata.image, config.brokerId, logs)
+    const ends = new LogEndsReport({ ...parts, logs })
     const identity = {
       id: config.brokerId,
       endpoints: withFormerEndpoint(this.#endpoints, config),
       ...placeOf(config),
       ...replicas.unavailableReplicas(),
       completeSince: logs.completeSince(),
-      ...(ends !== undefined && { logEnds: ends }),
+      outdatedReplicas: outdated.all,
+      ...ends.first(outdated.all),
     }
-    const registration = await metadata.register(identity, config.get('quorum.session.timeout.ms'))
+    const registration = await metadata.register(identity, config.get('quorum.session.timeout.ms'), () =>
+      generations.mustBeLatest(),
+    )
     this.#closers.push('registration', () => registration.close())
     this.#checkNotStopped()
-    await logs.confirmComplete(registration.epoch)
+    await Promise.all([logs.confirmComplete(registration.epoch), generations.start(registration.epoch)])
+    this.#checkNotStopped()
+    const review = (): void => {
+      outdated.review()
+      ends.review(outdated.all)
+    }
+    this.#closers.push(
+      'review of the logs',
+      repeat(clock, () => LOGS_REVIEW_MS, review),
+    )
     logs.onShortage((isShort) => void registration.setShortOfSpace(isShort))
     return registration
   }

@@ -147,7 +147,7 @@ export class ClusterMetadata {
     return this.#fold.controllerEpoch
   }
 
-  /** All entries that `entry` can return. */
+  /** All entries that `entry` can return, except generations. */
   settings(): Entry[] {
     return this.#fold.entries()
   }
@@ -223,12 +223,20 @@ export class ClusterMetadata {
     return clusterId
   }
 
-  /** Registers this broker. Rejects if another live broker holds the id for longer than a session. */
-  async register(broker: BrokerIdentity, sessionTimeoutMs: number): Promise<Registration> {
+  /**
+   * Registers this broker. Rejects if another live broker holds the id for longer than a session. `guard` returns a
+   * condition for this and each later registration, or throws if the broker must not register.
+   */
+  async register(
+    broker: BrokerIdentity,
+    sessionTimeoutMs: number,
+    guard?: () => Condition,
+  ): Promise<Registration> {
     if (this.#registration !== undefined) throw new Error(`broker ${broker.id} is registered already`)
     const registration = new Registration({
       broker,
       sessionTimeoutMs,
+      guard,
       store: this.#store,
       clock: this.#clock,
       logger: this.#logger,

@@ -14,6 +14,7 @@
  *   leader not current, or shutting down  the first current member in assignment order leads, at leader epoch + 1
  *   no current member                     the first complete one leads, or else the first complete eligible replica. Once
  *                                         all of these are back and none is complete, the one whose log goes furthest
+ *   all of these are outdated             once all replicas are back, the one whose log goes furthest
  *   no such member                        leader -1, ISR kept: a member that returns leads. Only where the topic says
  *                                         unclean.leader.election.enable=true does any live replica lead, one that was in
  *                                         the ISR rather than another: records may be lost
@@ -25,7 +26,8 @@
  * would be refused instead.
  *
  * A replica whose log directory failed counts like one whose broker is dead. A member that came back without its
- * replica (an empty disk) counts as back, but does not lead. The ISR never becomes empty.
+ * replica (an empty disk) counts as back, but does not lead. So does one that is *outdated*: its disk has returned to an
+ * older copy. The ISR never becomes empty.
  */
 import { holdersOf, NONE_ELIGIBLE } from './eligible-replicas.ts'
 import type {
@@ -37,7 +39,7 @@ import type {
   TopicImage,
 } from './image.ts'
 import type { PartitionState } from './keys.ts'
-import { hasReplica, isIncomplete } from './unavailable-replicas.ts'
+import { hasReplica, isIncomplete, isOutdated } from './unavailable-replicas.ts'
 
 export interface Decision {
   readonly topic: string
@@ -194,7 +196,9 @@ interface Replicas {
   /** Whether the broker came back without its replica. */
   readonly isMissing: (id: number) => boolean
   readonly isIntact: (id: number) => boolean
-  /** Where the replica's log ended when the broker started, if the broker could not vouch for its logs. */
+  /** Whether the replica is from an older copy of its disk. */
+  readonly isOld: (id: number) => boolean
+  /** Where the replica's log ends, if its broker has registered that. */
   readonly logEnd: (id: number) => LogEnd | undefined
 }
 
@@ -203,16 +207,18 @@ function replicasOf(image: MetadataImage, topicId: string, partition: PartitionI
     broker: brokersWithReplica(image, topicId, partition),
     isMissing: (id) => image.brokers.get(id)?.missingReplicas.get(topicId)?.has(partition.index) === true,
     isIntact: (id) => !isIncomplete(image.brokers.get(id), topicId, partition.index),
+    isOld: (id) => isOutdated(image.brokers.get(id), topicId, partition.index),
     logEnd: (id) => image.brokers.get(id)?.logEnds?.get(topicId)?.get(partition.index),
   }
 }
 
 function nextState(
   partition: PartitionImage,
-  { broker, isMissing, isIntact, logEnd }: Replicas,
+  those: Replicas,
   unclean: boolean,
   minInSyncReplicas = 1,
 ): PartitionState {
+  const { broker, isMissing, isIntact, isOld } = those
   const { replicas, isr, leader, stateRevision } = partition
   const alive = replicas.filter((id) => broker(id) !== undefined)
   const staying = alive.filter((id) => !broker(id)?.shuttingDown)
@@ -236,29 +242,66 @@ function nextState(
     return withLeader(partition, current.includes(leader) ? leader : first(current), current)
 
   const holders = holdersOf(partition)
-  const back = [...holders.keys()].filter((id) => alive.includes(id))
-  const holding = back.filter((id) => !isMissing(id))
+  const holding = [...holders.keys()].filter((id) => alive.includes(id) && !isMissing(id) && !isOld(id))
   const complete = holding.filter((id) => broker(id)!.completeSince <= holders.get(id)!)
   const completeInSync = complete.filter((id) => isr.includes(id))
   const returned = preferably(completeInSync.length > 0 ? completeInSync : complete, staying)
   if (returned.length > 0) return withNewLeader(partition, first(returned), returned)
-  if (back.length === holders.size && holding.length > 0) {
-    const members = preferably(holding, staying)
-    const leader = furthest(
-      replicas.filter((id) => members.includes(id)),
-      logEnd,
-    )
-    // The other replicas may lack records that this one has.
-    return { ...withNewLeader(partition, leader, [leader]), eligible: NONE_ELIGIBLE }
-  }
+  const compared = byLogEnds(partition, those, holding)
+  if (compared !== undefined) return compared
   if (unclean && staying.length > 0) {
     // A replica that a reassignment has just added may still be empty.
     const settled = replicas.filter((id) => !partition.addingReplicas.includes(id))
-    const withRecords = staying.filter((id) => !isMissing(id))
-    const anybody = firstOf([...isr, ...settled], withRecords.length > 0 ? withRecords : staying)
+    const withRecords = preferably(
+      staying,
+      alive.filter((id) => !isMissing(id)),
+    )
+    const anybody = firstOf(
+      [...isr, ...settled],
+      preferably(
+        withRecords,
+        settled.filter((id) => !isOld(id)),
+      ),
+    )
     return { ...withNewLeader(partition, anybody, [anybody]), eligible: NONE_ELIGIBLE }
   }
   return { ...withLeader(partition, -1, isr), isrRevision: partition.isrRevision }
+}
+
+/**
+ * Elects the furthest log if no replica can vouch for its own. `holding` has the in-sync and eligible replicas that are
+ * back with their own logs. Returns undefined while a replica that is away, or a log end that is unknown, could matter.
+ */
+function byLogEnds(
+  partition: PartitionImage,
+  { broker, isMissing, isOld, logEnd }: Replicas,
+  holding: readonly number[],
+): PartitionState | undefined {
+  const { replicas } = partition
+  const holders = [...holdersOf(partition).keys()]
+  const isBack = (id: number): boolean => broker(id) !== undefined
+  const elect = (ids: readonly number[]): PartitionState => {
+    const leader = furthest(ids, logEnd)
+    // The other replicas may lack records that this one has.
+    return { ...withNewLeader(partition, leader, [leader]), eligible: NONE_ELIGIBLE }
+  }
+  if (!holders.every(isBack)) return undefined
+  if (holding.length > 0) {
+    if (holding.length > 1 && holding.some((id) => !logEnd(id) && broker(id)!.hasMoreLogEnds))
+      return undefined
+    const members = preferably(
+      holding,
+      holding.filter((id) => !broker(id)!.shuttingDown),
+    )
+    return elect(replicas.filter((id) => members.includes(id)))
+  }
+  if (!holders.some(isOld) || !replicas.every(isBack)) return undefined
+  // A replica that fell behind, or was stopped first, may have more than the older copy. Among equals it wins.
+  const withLogs = replicas
+    .filter((id) => !isMissing(id))
+    .toSorted((a, b) => Number(isOld(a)) - Number(isOld(b)))
+  const isKnown = withLogs.length === 1 || (withLogs.length > 1 && withLogs.every((id) => logEnd(id)))
+  return isKnown ? elect(withLogs) : undefined
 }
 
 export function isCurrent(broker: BrokerRegistration | undefined, partition: PartitionImage): boolean {

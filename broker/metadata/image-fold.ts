@@ -9,6 +9,7 @@ import type { ClientQuota, QuotaEntity } from './client-quotas.ts'
 import type { BrokerRegistration, ImageDelta, MetadataImage, PartitionImage, TopicImage } from './image.ts'
 import {
   type BrokerValue,
+  GENERATIONS,
   type KeyMeaning,
   meaningOf,
   type PartitionState,
@@ -76,6 +77,8 @@ class Tree {
   readonly clientQuotas = new Map<string, Held<ClientQuota>>()
   /** Entries of all keys except brokers, topics and partition states, readable or not. */
   readonly entries = new Map<string, Entry>()
+  /** These change every few seconds, and are no part of the image or of snapshots. */
+  readonly generations = new Map<string, Entry>()
 }
 
 /** What an update changes. */
@@ -115,12 +118,12 @@ export class ImageFold {
     return this.#forgotten
   }
 
-  /** Returns the last known entry of a single key (`/controller_epoch`, …) or of settings, ACLs or a token. */
+  /** Returns the last known entry of a single key (`/controller_epoch`, …) or of settings, ACLs, a token or generations. */
   entry(key: string): Entry | undefined {
-    return this.#tree.entries.get(key)
+    return this.#tree.entries.get(key) ?? this.#tree.generations.get(key)
   }
 
-  /** All entries that `entry` can return. */
+  /** All entries that `entry` can return, except generations. */
   entries(): Entry[] {
     return [...this.#tree.entries.values()]
   }
@@ -158,6 +161,7 @@ export class ImageFold {
     // Without `reset`, the tree in use is changed. Other work can see all of it, except the states of partitions.
     const visible: [KeyMeaning, TreeChange][] = []
     for (const change of update.changes) {
+      if (change.key.startsWith(GENERATIONS)) setOrDelete(changed.tree.generations, change.key, change.entry)
       const meaning = meaningOf(change.key)
       if (meaning === undefined) continue
       if (reset || meaning.kind === 'state') this.#place(meaning, change, changed, known)
@@ -430,8 +434,10 @@ function brokerImage(
     offlineReplicas,
     missingReplicas,
     ...(value.incompleteReplicas && { incompleteReplicas: value.incompleteReplicas }),
+    ...(value.outdatedReplicas && { outdatedReplicas: value.outdatedReplicas }),
     completeSince: completeSince ?? epoch,
     ...(logEnds !== undefined && { logEnds }),
+    ...(value.hasMoreLogEnds && { hasMoreLogEnds: true }),
     ...(value.stalled && { stalled: true }),
     ...(value.missingKeys && { missingKeys: value.missingKeys }),
     revision: unreadable.modRevision,

@@ -55,17 +55,18 @@ export interface BrokerRegistration {
   readonly missingReplicas: ReplicaSet
   /** Replicas that take new records, but lack earlier ones: their files were removed or damaged. */
   readonly incompleteReplicas?: ReplicaSet
+  /** Replicas from an older copy of a log directory that have not been in sync since. */
+  readonly outdatedReplicas?: ReplicaSet
   /**
    * The broker has certainly lost no records since this revision of the metadata: whenever it stopped, it closed its
    * logs cleanly, or the machine kept running. After a start where records may have been lost, this is the
    * registration's own epoch.
    */
   readonly completeSince: number
-  /**
-   * Where the broker's logs ended when it started. They reach at least as far now. Only present if the broker could not
-   * vouch for its logs.
-   */
+  /** The broker's logs reach at least this far. Only present for logs on whose ends an election may depend. */
   readonly logEnds?: LogEnds
+  /** Present if `logEnds` has no room for all of them. The others follow. */
+  readonly hasMoreLogEnds?: boolean
   /** The master keys that the broker needs for its replicas and cannot use. Absent if there are none. */
   readonly missingKeys?: readonly MissingKey[]
   /** Revision at which the key was last written. */

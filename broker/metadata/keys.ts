@@ -3,8 +3,8 @@
  * the others mean what Kafka's users expect.
  *
  * Fields that znodes do not have: `node`, `shutting_down`, `short_of_space`, `stalled`, `offline_replicas`, `missing_replicas`,
- * `incomplete_replicas`, `complete_since`, `log_ends`, `topic_keys`, `can_drain`, `share_groups` and `missing_keys` of a broker; `isr_revision` and `eligible` of a
- * partition's state.
+ * `incomplete_replicas`, `outdated_replicas`, `complete_since`, `log_ends`, `more_log_ends`, `topic_keys`, `can_drain`,
+ * `share_groups` and `missing_keys` of a broker; `isr_revision` and `eligible` of a partition's state.
  */
 import type { AclResource } from '../../common/protocol/acl-codes.ts'
 import { type QuotaEntity, quotaEntityOf } from './client-quotas.ts'
@@ -29,6 +29,9 @@ export const DECOY_SECRET_KEY = '/cluster/decoy_secret'
 export const PRODUCER_ID_BLOCK_KEY = '/latest_producer_id_block'
 
 export const brokerKey = (id: number): string => `/brokers/ids/${id}`
+/** The generations of each broker's log directories (known-directories.ts). Kafka has no such znodes. */
+export const GENERATIONS = '/brokers/generations/'
+export const generationsKey = (id: number): string => `${GENERATIONS}${id}`
 export const topicKey = (topic: string): string => `/brokers/topics/${topic}`
 export const partitionStateKey = (topic: string, index: number): string =>
   `/brokers/topics/${topic}/partitions/${index}/state`
@@ -121,7 +124,9 @@ export interface BrokerValue extends Pick<
   | 'offlineReplicas'
   | 'missingReplicas'
   | 'incompleteReplicas'
+  | 'outdatedReplicas'
   | 'logEnds'
+  | 'hasMoreLogEnds'
   | 'missingKeys'
 > {
   /** undefined: since this registration. */
@@ -154,8 +159,10 @@ export function encodeBroker(broker: BrokerValue): string {
     ...(broker.incompleteReplicas?.size && {
       incomplete_replicas: encodeReplicas(broker.incompleteReplicas),
     }),
+    ...(broker.outdatedReplicas?.size && { outdated_replicas: encodeReplicas(broker.outdatedReplicas) }),
     ...(completeSince === undefined ? {} : { complete_since: completeSince }),
     ...(logEnds === undefined || logEnds.size === 0 ? {} : { log_ends: encodeLogEnds(logEnds) }),
+    ...(broker.hasMoreLogEnds && { more_log_ends: true }),
     // Release 0.6 uses these features only with brokers that say so.
     can_drain: true,
     share_groups: true,
@@ -179,8 +186,10 @@ export function decodeBroker(text: string): BrokerValue {
     ...('incomplete_replicas' in value && {
       incompleteReplicas: decodeReplicas(value, 'incomplete_replicas'),
     }),
+    ...('outdated_replicas' in value && { outdatedReplicas: decodeReplicas(value, 'outdated_replicas') }),
     completeSince: typeof value['complete_since'] === 'number' ? value['complete_since'] : undefined,
     ...(value['log_ends'] === undefined ? {} : { logEnds: decodeLogEnds(value['log_ends']) }),
+    ...(value['more_log_ends'] === true && { hasMoreLogEnds: true }),
     ...(value['missing_keys'] !== undefined && { missingKeys: decodeMissingKeys(value['missing_keys']) }),
     timestampMs: Number(value['timestamp']),
   }

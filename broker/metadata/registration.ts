@@ -10,7 +10,7 @@ import type { Logger } from '../../common/runtime/logger.ts'
 import type { BrokerRegistration, Endpoint, LogEnd, LogEnds, MetadataImage, MissingKey } from './image.ts'
 import { brokerKey, encodeBroker } from './keys.ts'
 import { NO_REPLICAS, type ReplicaSet } from './unavailable-replicas.ts'
-import { StoreUnavailableError, type Lease, type MetadataStore } from './store.ts'
+import { type Condition, StoreUnavailableError, type Lease, type MetadataStore } from './store.ts'
 
 const CALL_TIMEOUT_MS = 5_000
 const CLOSE_WAIT_MS = 500
@@ -30,14 +30,18 @@ export interface BrokerIdentity {
   readonly offlineReplicas?: ReplicaSet
   readonly missingReplicas?: ReplicaSet
   readonly incompleteReplicas?: ReplicaSet
+  readonly outdatedReplicas?: ReplicaSet
   /** As known at the first registration. undefined: since that registration. */
   readonly completeSince?: number | undefined
   readonly logEnds?: LogEnds
+  readonly hasMoreLogEnds?: boolean
 }
 
 export interface RegistrationOptions {
   readonly broker: BrokerIdentity
   readonly sessionTimeoutMs: number
+  /** Returns a further condition for each registration. Throws if the broker must not register. */
+  readonly guard?: (() => Condition) | undefined
   readonly store: MetadataStore
   readonly clock: Clock
   readonly logger: Logger
@@ -67,8 +71,10 @@ export class Registration {
   #offlineReplicas: ReplicaSet
   #missingReplicas: ReplicaSet
   #incompleteReplicas: ReplicaSet
+  #outdatedReplicas: ReplicaSet
   #completeSince: number | undefined
-  readonly #logEnds: Map<string, Map<number, LogEnd>>
+  #logEnds: Map<string, Map<number, LogEnd>>
+  #hasMoreLogEnds: boolean
   /** Grows with every change of what the registration should say. */
   #version = 0
   #publishing: Promise<void> | undefined
@@ -80,7 +86,9 @@ export class Registration {
     this.#missingReplicas = options.broker.missingReplicas ?? NO_REPLICAS
     this.#incompleteReplicas = options.broker.incompleteReplicas ?? NO_REPLICAS
     this.#completeSince = options.broker.completeSince
-    this.#logEnds = new Map([...(options.broker.logEnds ?? [])].map(([id, ends]) => [id, new Map(ends)]))
+    this.#outdatedReplicas = options.broker.outdatedReplicas ?? NO_REPLICAS
+    this.#logEnds = copyOf(options.broker.logEnds)
+    this.#hasMoreLogEnds = options.broker.hasMoreLogEnds ?? false
     setMaxListeners(0, this.#closing.signal)
   }
 
@@ -161,6 +169,26 @@ export class Registration {
     return this.#publish()
   }
 
+  /** Publishes which replicas from an older copy of a log directory have still not caught up. */
+  setOutdatedReplicas(replicas: ReplicaSet): Promise<void> {
+    this.#outdatedReplicas = replicas
+    return this.#publish()
+  }
+
+  /** The log ends that the registration has, or is about to get. */
+  get logEnds(): LogEnds {
+    return this.#logEnds
+  }
+
+  setLogEnds({
+    logEnds,
+    hasMoreLogEnds = false,
+  }: Pick<BrokerIdentity, 'logEnds' | 'hasMoreLogEnds'>): Promise<void> {
+    this.#logEnds = copyOf(logEnds)
+    this.#hasMoreLogEnds = hasMoreLogEnds
+    return this.#publish()
+  }
+
   /**
    * Removes a replica's log end from the registration, before the log is truncated. The result resolves when the quorum
    * has the change. It is undefined if the registration does not name this log end.
@@ -231,15 +259,13 @@ export class Registration {
   }
 
   async #tryRegister(): Promise<boolean> {
-    const { broker, sessionTimeoutMs, store, image } = this.#options
+    const { broker, sessionTimeoutMs, store, image, guard } = this.#options
     const key = brokerKey(broker.id)
+    const conditions = [{ key, modRevision: 0 }, ...(guard ? [guard()] : [])]
     const lease = await store.lease(sessionTimeoutMs, CALL_TIMEOUT_MS)
     const before = image()
     const result = await store
-      .commit(
-        { conditions: [{ key, modRevision: 0 }], changes: [{ key, value: this.#value(), lease }] },
-        CALL_TIMEOUT_MS,
-      )
+      .commit({ conditions, changes: [{ key, value: this.#value(), lease }] }, CALL_TIMEOUT_MS)
       .catch(async (error: unknown) => {
         await lease.revoke()
         throw error
@@ -345,9 +371,15 @@ export class Registration {
       missingReplicas: this.#missingReplicas,
       incompleteReplicas: this.#incompleteReplicas,
       completeSince: this.#completeSince,
+      outdatedReplicas: this.#outdatedReplicas,
       logEnds: this.#logEnds,
+      hasMoreLogEnds: this.#hasMoreLogEnds,
       missingKeys: this.#missingKeys,
       timestampMs: clock.now(),
     })
   }
+}
+
+function copyOf(logEnds: LogEnds = new Map()): Map<string, Map<number, LogEnd>> {
+  return new Map([...logEnds].map(([id, ends]) => [id, new Map(ends)]))
 }

@@ -28,6 +28,15 @@ export function isIncomplete(
   return broker?.incompleteReplicas?.get(topicId)?.has(index) === true
 }
 
+/** Whether the broker reports that its replica of the partition is from an older copy of its disk. */
+export function isOutdated(
+  broker: Pick<BrokerRegistration, 'outdatedReplicas'> | undefined,
+  topicId: string,
+  index: number,
+): boolean {
+  return broker?.outdatedReplicas?.get(topicId)?.has(index) === true
+}
+
 /** Returns the replicas of the partition that are unavailable: their broker is dead, or their log directory has failed. */
 export function offlineReplicasOf(
   image: MetadataImage,

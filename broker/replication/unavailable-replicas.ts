@@ -171,6 +171,10 @@ export class ReplicasByTopic {
     return gone.length > 0
   }
 
+  get isEmpty(): boolean {
+    return this.#indexes.size === 0
+  }
+
   /** A copy that does not change. */
   get all(): ReplicaSet {
     return new Map([...this.#indexes].map(([topicId, indexes]) => [topicId, new Set(indexes)]))

@@ -92,4 +92,7 @@ test('each release reads the partition states and broker registrations of the ot
   const offers = { canDrain: true, hasShareGroups: true, hasTopicKeys: true }
   expect(past.decodeBroker(present.encodeBroker(broker))).toEqual({ ...broker, ...offers })
   expect(present.decodeBroker(past.encodeBroker({ ...broker, ...offers }))).toEqual(broker)
+  const later = { ...broker, outdatedReplicas: broker.missingReplicas, hasMoreLogEnds: true }
+  expect(past.decodeBroker(present.encodeBroker(later))).toEqual({ ...broker, ...offers })
+  expect(past.meaningOf(present.generationsKey(1))).toBeUndefined()
 })

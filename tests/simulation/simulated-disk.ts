@@ -213,16 +213,26 @@ export class SimulatedDisk {
     if (failed !== undefined && isNoticed) this.#loseUnsynced((directory) => isWithin(directory, failed))
   }
 
-  /** Copies the disks of a machine that is stopped. Returns a function that puts the copy back. */
-  backUp(): () => void {
-    const directories = [...this.#directories]
+  /** Copies directories, as they are at this moment. Returns a function that puts the copy in their place, and syncs it. */
+  backUp(tops?: readonly string[]): () => void {
+    const directories = [...this.#directories].filter(
+      (name) => tops?.some((top) => isWithin(name, top)) ?? true,
+    )
+    const showDamages = this.hideDamages()
     const files = directories
-      .flatMap((directory) => this.filesIn(directory))
-      .map((file) => [file, Buffer.from(this.contentOf(file)!)] as const)
+      .flatMap((directory) => [...this.#names.in(directory)])
+      .map(([file, { live, modifiedMs }]) => ({ file, bytes: Buffer.from(live.view), modifiedMs }))
+    showDamages()
     return () => {
-      for (const directory of this.directoriesIn('/')) this.#remove(directory)
+      for (const directory of tops ?? this.directoriesIn('/')) this.#remove(directory)
       for (const directory of directories) this.#directories.add(directory)
-      for (const [file, bytes] of files) this.#opened(file, true).change({ at: 0, bytes })
+      for (const { file, bytes, modifiedMs } of files) {
+        const content = Object.assign(new Content(), { modifiedMs })
+        content.change({ at: 0, bytes })
+        content.sync(1)
+        this.#names.set(file, content)
+      }
+      for (const directory of directories) this.#durableNames.copy(directory, this.#names)
     }
   }
 

@@ -5,6 +5,9 @@
  *   1'     registered again after the state was written
  *   1~     also registered again, after its machine lost power: it may have lost records
  *   1~7    also lost power, and its log ends at offset 7
+ *   1<7    also registered again, with an older copy of its disk, whose log ends at offset 7
+ *   1=7    has registered that its log ends at offset 7
+ *   1~+    lost power, and has not registered all of its log ends yet
  *   1^     also registered again, with an empty disk
  *   1!     shuts down
  *   1_     is short of disk space
@@ -32,8 +35,8 @@ function brokers(text: string): Map<number, BrokerRegistration> {
   return new Map(
     words.map((word) => {
       const id = Number.parseInt(word, 10)
-      const epoch = /['~^]/.test(word) ? STATE_REVISION + id : id
-      const end = /~(\d+)$/.exec(word)?.[1]
+      const epoch = /['~^<]/.test(word) ? STATE_REVISION + id : id
+      const end = /\D(\d+)$/.exec(word)?.[1]
       return [
         id,
         {
@@ -45,7 +48,9 @@ function brokers(text: string): Map<number, BrokerRegistration> {
           ...(word.includes('_') && { shortOfSpace: true }),
           offlineReplicas: word.includes('*') ? LOST : NO_REPLICAS,
           missingReplicas: word.includes('^') ? LOST : NO_REPLICAS,
-          completeSince: /[~^]/.test(word) ? epoch : 0,
+          ...(word.includes('<') && { outdatedReplicas: LOST }),
+          ...(word.includes('+') && { hasMoreLogEnds: true }),
+          completeSince: /[~^<]/.test(word) ? epoch : 0,
           revision: epoch,
           ...(end !== undefined && {
             logEnds: new Map([['id', new Map([[0, { epoch: 5, offset: Number(end) }]])]]),
@@ -138,6 +143,16 @@ test.each([
   ['both return, and both may have lost records', '1~8 2~9 3', '-@6 [1] + 2', '2@7 [2]'],
   ['the power of all was lost, and one disk has more', '1~3 2~9 3~7', '-@6 [1 2 3]', '2@7 [2]'],
   ['the power of all was lost, and two disks have the same', '1~3 2~9 3~9', '-@6 [1 2 3]', '2@7 [2]'],
+  ['the power of all was lost, and one log end is still to come', '1~3 2~+ 3~7', '-@6 [1 2 3]', 'no change'],
+  ['an older copy is longer than a log that lost power', '1<9 2~3', '-@6 [1 2]', '2@7 [2]'],
+  ['an older copy returns while the eligible replica is away', '1<9 3=9', '-@6 [1] + 2', 'no change'],
+  ['an older copy alone was in sync', '1<3 2=7 3=9', '-@6 [1]', '3@7 [3]'],
+  ['it has as much as another', '1<9 2=7 3=9', '-@6 [1]', '3@7 [3]'],
+  ['it has more than all others', '1<9 2=7 3=8', '-@6 [1]', '1@7 [1]'],
+  ['it waits for a replica that is away', '1<3 2=7', '-@6 [1]', 'no change'],
+  ['it waits for a log end', '1<3 2=7 3', '-@6 [1]', 'no change'],
+  ['it is older than the topic', '1<^ 2=7 3=9', '-@6 [1]', '3@7 [3]'],
+  ['all are older copies', '1<3 2<9 3<7', '-@6 [1 2 3]', '2@7 [2]'],
 ])('decides the leader and the in-sync replicas: %s', (_what, alive, before, after) => {
   const decisions = decide(image(alive, partition(before)), { uncleanElection: false })
   expect(decisions.map(({ next }) => text(next))).toEqual(after === 'no change' ? [] : [after])
@@ -232,6 +247,8 @@ test.each([
   ['a leader that has gone just now', '2 3', '1@5 [1]', '2@6 [2]'],
   ['a member of the ISR that is complete', "1' 2 3", '-@6 [1]', '1@7 [1]'],
   ['a member of the ISR that may have lost records', '2 3~', '-@6 [1 3]', '3@7 [3]'],
+  ['an older copy and an intact replica', '1<9 3', '-@6 [1]', '3@7 [3]'],
+  ['only an older copy', '1<9', '-@6 [1]', '1@7 [1]'],
   ['nobody alive', '', '-@6 [1]', 'no change'],
   ['a replica whose directory failed', '2* 3', '-@6 [1]', '3@7 [3]'],
 ])('a requested unclean election finds %s', (_what, alive, before, after) => {

@@ -35,7 +35,11 @@ test.each([
 })
 
 test('a snapshot leaves out keys that end with a process', () => {
-  expect(['/brokers/ids/1', '/controller', '/store_clients/x', '/else'].filter(isLasting)).toEqual([])
+  expect(
+    ['/brokers/ids/1', '/controller', '/store_clients/x', '/brokers/generations/1', '/else'].filter(
+      isLasting,
+    ),
+  ).toEqual([])
   const lasting = [
     '/cluster/id',
     '/controller_epoch',

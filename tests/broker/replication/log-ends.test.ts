@@ -1,6 +1,11 @@
 import { EMPTY_IMAGE } from '../../../broker/metadata/image-fold.ts'
-import type { MetadataImage, PartitionImage } from '../../../broker/metadata/image.ts'
-import { logEnds } from '../../../broker/replication/log-ends.ts'
+import type { LogEnds, MetadataImage, PartitionImage } from '../../../broker/metadata/image.ts'
+import { NO_REPLICAS } from '../../../broker/metadata/unavailable-replicas.ts'
+import {
+  type LogEndsOptions,
+  LogEndsReport,
+  type ReportedEnds,
+} from '../../../broker/replication/log-ends.ts'
 import { topicImage } from '../../support/image-source.ts'
 import { batchOf, openScene, TOPIC_ID } from '../../support/replication-scene.ts'
 
@@ -16,9 +21,17 @@ function imageWith(state: Partial<PartitionImage>): MetadataImage {
   return { ...EMPTY_IMAGE, topics: new Map([['events', topic]]) }
 }
 
+const replicas = { partition: () => undefined }
+
 function registered(image: MetadataImage, completeSince: number | undefined): unknown {
   const logs = { logs: () => [scene.partition.log], completeSince: () => completeSince }
-  return logEnds(image, 1, logs)?.get(TOPIC_ID)?.get(0)
+  const report = new LogEndsReport({
+    brokerId: 1,
+    metadata: { image, registration: undefined },
+    logs,
+    replicas,
+  })
+  return report.first(NO_REPLICAS).logEnds.get(TOPIC_ID)?.get(0)
 }
 
 test.each([
@@ -37,4 +50,57 @@ test.each([
   ['the topic is gone', EMPTY_IMAGE, undefined],
 ])('a broker registers no log end if %s', (_why, image, completeSince) => {
   expect(registered(image, completeSince)).toBeUndefined()
+})
+
+test('ends beyond the limit follow when the first partitions have leaders', () => {
+  const indexes = [2, 0, 1]
+  const all = indexes.map((partition) => ({
+    topic: 'events',
+    topicId: TOPIC_ID,
+    partition,
+    latestEpoch: 5,
+    logEndOffset: 7,
+  }))
+  const stateOf = (index: number, led: number): PartitionImage => ({
+    ...scene.partition.state!,
+    ...(index < led ? { leader: 1, isrRevision: 200 } : { leader: -1, isrRevision: 100 }),
+    index,
+  })
+  const imageOf = (led: number): MetadataImage => {
+    const partitions = indexes.toSorted((a, b) => a - b).map((index) => stateOf(index, led))
+    return {
+      ...EMPTY_IMAGE,
+      topics: new Map([['events', { ...topicImage('events', TOPIC_ID, 3), partitions }]]),
+    }
+  }
+  const registration = {
+    logEnds: new Map() as LogEnds,
+    hasMoreLogEnds: false,
+    setLogEnds: (ends: ReportedEnds) => void Object.assign(registration, ends),
+  }
+  const metadata = { image: imageOf(0), registration }
+  const report = new LogEndsReport({
+    brokerId: 1,
+    metadata,
+    logs: { logs: () => all, completeSince: () => 150 },
+    replicas: {
+      partition: (topic: string, index: number) => ({
+        state: metadata.image.topics.get(topic)!.partitions[index],
+      }),
+    },
+    limit: 2,
+  } as unknown as LogEndsOptions)
+  const shown = (): unknown => [
+    [...(registration.logEnds.get(TOPIC_ID)?.keys() ?? [])],
+    registration.hasMoreLogEnds,
+  ]
+  registration.setLogEnds(report.first(NO_REPLICAS))
+  expect(shown()).toEqual([[0, 1], true])
+  metadata.image = imageOf(2)
+  report.review(NO_REPLICAS)
+  expect(shown()).toEqual([[2], false])
+  metadata.image = imageOf(3)
+  report.review(NO_REPLICAS)
+  report.review(NO_REPLICAS)
+  expect(shown()).toEqual([[], false])
 })

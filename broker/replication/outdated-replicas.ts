@@ -1,0 +1,97 @@
+/**
+ * The replicas of this broker that may lack acknowledged records, because their log directory has a gap
+ * (generations.ts). The broker names them in its registration until they are in sync again, and the controller prefers
+ * other replicas to them (controller-decisions.ts).
+ */
+import type { Logger } from '../../common/runtime/logger.ts'
+import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
+import { holdersOf } from '../metadata/eligible-replicas.ts'
+import type { KnownDirectory } from '../metadata/known-directories.ts'
+import type { ReplicaSet } from '../metadata/unavailable-replicas.ts'
+import type { LogManager } from '../storage/directories/log-manager.ts'
+import { ReplicasByTopic } from './unavailable-replicas.ts'
+
+export type Gap = NonNullable<KnownDirectory['gap']>
+
+interface OutdatedReplicasOptions {
+  readonly brokerId: number
+  readonly metadata: Pick<ClusterMetadata, 'image' | 'registration'>
+  readonly logs: Pick<LogManager, 'get' | 'distrust'>
+  readonly logger: Logger
+}
+
+export class OutdatedReplicas {
+  readonly #options: OutdatedReplicasOptions
+  readonly #replicas = new ReplicasByTopic()
+  /** A replica that is in sync at this revision, or later, has caught up. */
+  #upToDateAt = Infinity
+
+  constructor(options: OutdatedReplicasOptions) {
+    this.#options = options
+  }
+
+  get all(): ReplicaSet {
+    return this.#replicas.all
+  }
+
+  get isEmpty(): boolean {
+    return this.#replicas.isEmpty
+  }
+
+  /** Call this before the broker registers. `gaps` has the paths of log directories as keys. */
+  async find(gaps: ReadonlyMap<string, Gap>): Promise<void> {
+    const { brokerId, metadata, logs, logger } = this.#options
+    const distrusted = new Set<string>()
+    const alone: string[] = []
+    for (const { id, name, partitions } of gaps.size > 0 ? metadata.image.topics.values() : []) {
+      for (const partition of partitions.filter(({ replicas }) => replicas.includes(brokerId))) {
+        const log = logs.get(name, partition.index)
+        const holders = holdersOf(partition)
+        const heldAt = holders.get(brokerId)
+        const [path] =
+          [...gaps].find(([directory, [from, to]]) => {
+            // A log that is in no directory may be younger than the copy.
+            const isHere =
+              log?.topicId === id ? log.directory === `${directory}/${name}-${partition.index}` : from === 0
+            return isHere && (heldAt === undefined ? from === 0 : heldAt >= from && heldAt < to)
+          }) ?? []
+        if (path === undefined) continue
+        this.#replicas.add(id, partition.index)
+        if (heldAt === undefined) continue
+        distrusted.add(path)
+        if (holders.size === 1) alone.push(`${name}-${partition.index}`)
+      }
+    }
+    for (const path of distrusted) await logs.distrust(path)
+    if (alone.length === 0) return
+    logger.error(
+      { count: alone.length, first: alone.slice(0, 10) },
+      'an older copy of a log directory has the only in-sync replica of partitions: records that no other replica has ' +
+        'are lost. The furthest log leads when all replicas are back. See docs/runbooks/restore-one-disk.md',
+    )
+  }
+
+  endAt(revision: number): void {
+    this.#upToDateAt = Math.min(this.#upToDateAt, revision)
+  }
+
+  /** Withdraws the replicas that have caught up, or that this broker no longer has. */
+  review(): void {
+    const { brokerId, metadata, logger } = this.#options
+    const { topics, topicNames, unreadableTopics } = metadata.image
+    let isChanged = false
+    for (const [topicId, indexes] of this.all) {
+      const topic = topics.get(topicNames.get(topicId) ?? '')
+      if (topic === undefined && unreadableTopics.size > 0) continue
+      for (const index of indexes) {
+        const partition = topic?.partitions[index]
+        const isOurs = partition?.replicas.includes(brokerId) === true
+        if (isOurs && (holdersOf(partition).get(brokerId) ?? -1) < this.#upToDateAt) continue
+        isChanged = this.#replicas.delete(topicId, index)
+      }
+    }
+    if (!isChanged) return
+    void metadata.registration?.setOutdatedReplicas(this.all)
+    if (this.isEmpty) logger.info({}, 'all replicas from the older copy are in sync again')
+  }
+}
