@@ -98,6 +98,12 @@ await describeWith(hostsWithEtcd, 'the workers of three hosts', (needed) => {
     await expect(runVerb(trial, 'upgrade')).rejects.toThrow(/do not run now:[^]*fragile: It cannot start/)
     trial.keys = { ...trial.keys, connectors: { counter: COUNTER } }
     await applyAll(trial)
+    const remove = 'kafka-consumer-groups --delete --group connect-fragile'
+    await waitUntil(
+      () => trial.onHost(1, `runuser -u kafka -- /home/kafka/kafka/bin/${remove}`).then(Boolean, () => false),
+      'its group is deleted',
+      120_000,
+    )
     expect(await driftOnceItWrites()).toEqual([])
   })
 
