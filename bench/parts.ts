@@ -17,6 +17,7 @@ import { GROUPS } from './groups/part.ts'
 import { MIRROR } from './mirror/part.ts'
 import type { PageTable } from './pages.ts'
 import { CAPACITY } from './provisioned/capacity.ts'
+import { DURABILITY } from './provisioned/durability.ts'
 import { PROVISIONED } from './provisioned/part.ts'
 import { TAIL } from './provisioned/tail.ts'
 import { QUEUES } from './queues.ts'
@@ -67,6 +68,7 @@ export const CLUSTER_PARTS: readonly ClusterPart[] = [
   PROVISIONED,
   CAPACITY,
   TAIL,
+  DURABILITY,
   COMPRESSION,
   REPLICATION,
   FAILOVER,

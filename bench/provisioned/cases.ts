@@ -47,14 +47,6 @@ export const QUIET: Case = {
   },
 }
 
-const FLUSH: Case = {
-  name: '`flush.messages=1`',
-  async measure(scene, { rate, seconds }) {
-    await createTopic(scene, 'flushed', { 'flush.messages': '1' })
-    return percentiles(await scene.load.steady({ topic: 'flushed', rate, seconds }))
-  },
-}
-
 export const FULL_SPEED: Case = {
   name: 'full speed',
   async measure(scene, sizes) {
@@ -101,7 +93,7 @@ const KILL: Case = {
   },
 }
 
-export const CASES: readonly Case[] = [QUIET, FLUSH, FULL_SPEED, REPLAY, STALL, KILL]
+export const CASES: readonly Case[] = [QUIET, FULL_SPEED, REPLAY, STALL, KILL]
 
 async function longestWait(
   { load }: Scene,

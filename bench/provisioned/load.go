@@ -34,6 +34,8 @@ var (
 	patience  = flag.Int("patience", 30, "seconds that the consumer waits after the last record was due")
 	bound     = flag.Float64("bound", math.Inf(1), "end once the p99 is certain to exceed this many ms")
 	megabytes = flag.Int("megabytes", 0, "how much to send or replay")
+	batch     = flag.Int("batch", 1_000_012, "most bytes of a batch")
+	spread    = flag.Bool("spread", false, "let the partitions take turns")
 	usesScram = flag.Bool("scram", false, "log in as LOAD_USER with LOAD_PASSWORD")
 	noise     = make([]byte, recordBytes)
 )
@@ -171,7 +173,11 @@ func newClient(options ...kgo.Opt) *kgo.Client {
 		login := scram.Auth{User: os.Getenv("LOAD_USER"), Pass: os.Getenv("LOAD_PASSWORD")}
 		options = append(options, kgo.SASL(login.AsSha512Mechanism()))
 	}
+	if *spread {
+		options = append(options, kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
+	}
 	client, err := kgo.NewClient(append(options,
+		kgo.ProducerBatchMaxBytes(int32(*batch)),
 		kgo.SeedBrokers(strings.Split(*brokers, ",")...),
 		kgo.DialTLSConfig(&tls.Config{RootCAs: trusted}),
 		kgo.ProducerLinger(5*time.Millisecond),

@@ -34,7 +34,8 @@ export interface Load {
   }): Promise<Waits>
   /** Starts many producers at once. Their waits last until each broker has acknowledged a record. */
   deploy(options: { topic: string; producers: number; scram: boolean }): Promise<Omit<Waits, 'unread'>>
-  flood(options: { topic: string; megabytes: number }): Promise<Speed>
+  /** `batch` limits the bytes of a batch. With `spread`, the partitions take turns. */
+  flood(options: { topic: string; megabytes: number; batch?: number; spread?: boolean }): Promise<Speed>
   replay(options: { topic: string; megabytes: number; seconds: number }): Promise<Speed>
 }
 

@@ -89,11 +89,15 @@ export class Volumes {
     return Math.min(...this.paths.map((one) => statfsSync(one)).map(({ bavail, bsize }) => bavail * bsize))
   }
 
+  /** What the volume with this index has written so far. */
+  written(index: number): { writes: number; bytes: number } {
+    const fields = readFileSync(`/sys/dev/block/${this.#devices[index]}/stat`, 'utf8').trim().split(/\s+/)
+    return { writes: Number(fields[4]), bytes: 512 * Number(fields[6]) }
+  }
+
   /** The write operations of each volume so far. */
   writes(): number[] {
-    return this.#devices.map((device) =>
-      Number(readFileSync(`/sys/dev/block/${device}/stat`, 'utf8').trim().split(/\s+/)[4]),
-    )
+    return this.#devices.map((_, index) => this.written(index).writes)
   }
 }
 

@@ -33,6 +33,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { readDirect } from './direct-reads.ts'
 import { pageCache } from './page-cache.ts'
+import { syncShared } from './shared-syncs.ts'
 
 const fdatasyncAsync = promisify(fdatasync)
 const fsyncAsync = promisify(fsync)
@@ -104,6 +105,8 @@ export interface Files {
 class NodeFile implements OpenFile {
   readonly path: string
   readonly descriptor: number
+  #syncs = 0
+  #isClosed = false
 
   constructor(path: string, descriptor: number) {
     this.path = path
@@ -164,12 +167,18 @@ class NodeFile implements OpenFile {
     ftruncateSync(this.descriptor, sizeBytes)
   }
 
-  sync(): Promise<void> {
-    return fdatasyncAsync(this.descriptor)
+  async sync(): Promise<void> {
+    this.#syncs += 1
+    try {
+      await syncShared(this.descriptor, fdatasyncAsync)
+    } finally {
+      if (--this.#syncs === 0 && this.#isClosed) closeSync(this.descriptor)
+    }
   }
 
   close(): void {
-    closeSync(this.descriptor)
+    this.#isClosed = true
+    if (this.#syncs === 0) closeSync(this.descriptor)
   }
 }
 
@@ -227,7 +236,7 @@ export const nodeFiles: Files = {
     // Windows refuses to sync a folder.
     if (process.platform === 'win32') return Promise.resolve()
     const descriptor = openSync(directory, 'r')
-    return fsyncAsync(descriptor).finally(() => closeSync(descriptor))
+    return syncShared(descriptor, fsyncAsync).finally(() => closeSync(descriptor))
   },
 }
 

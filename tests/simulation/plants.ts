@@ -115,7 +115,9 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   /** A power cut of all machines loses acknowledged records of a durable run. */
   'the journal keeps nothing': () => {
-    replace(Journal.prototype, 'offer', () => async (log) => log.unsynced()?.synced())
+    replace(Journal.prototype, 'offer', () => async (log) => {
+      if (log.unsyncedBytes() > 0) log.copy()?.synced()
+    })
   },
   /** A member that has lost its partitions goes on committing their offsets. */
   'members of any generation commit': () => {

@@ -189,7 +189,7 @@ function openLog(
       ...parts,
       limitBytes: () => (options.copier ? 0 : PRODUCER_STATE_BYTES),
     }),
-    journal: new Journal(parts),
+    journal: new Journal(parts, async () => {}),
     journaled: () => [],
     onRestore() {},
     recent: new RecentBatches(),

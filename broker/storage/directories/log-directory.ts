@@ -102,7 +102,7 @@ export class LogDirectory {
     this.#random = o.random
     this.#pieces = o.pieces
     this.ignoresCase = ignoresCase(o.files, this.path)
-    this.journal = new Journal(o)
+    this.journal = new Journal(o, () => this.checkpoint())
     this.recoveryPoints = this.#readOffsets(RECOVERY_POINTS)
     this.startOffsets = this.#readOffsets(START_OFFSETS)
     this.highWatermarks = this.#readOffsets(HIGH_WATERMARKS)

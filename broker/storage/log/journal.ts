@@ -2,7 +2,9 @@
  * Lets one sync serve all logs of a log directory. A round copies the new batches of the waiting logs into one file,
  * and syncs that file. Logs that ask meanwhile share the next round. Only recovery reads the copies (journal-file.ts).
  *
- * A file is retired when it is full, and at each checkpoint: its logs flush their segments, and then it is removed.
+ * A large round would write too much twice. Its logs sync their segments instead, and the next round notes their ends.
+ *
+ * A file is retired when it is full, and at each checkpoint: its logs flush, their recovery points are written, and it is removed.
  * There are at most two files. If both are full, logs flush for themselves.
  */
 import { atOnce } from '../../../common/runtime/at-once.ts'
@@ -11,6 +13,7 @@ import type { DirectoryHealth } from '../directory-health.ts'
 import type { Files, OpenFile } from '../files.ts'
 import {
   encodeRound,
+  endEntry,
   type JournalEntry,
   journalPath,
   journalPaths,
@@ -21,20 +24,27 @@ import {
 export const JOURNAL_FILE_BYTES = 32 * 1024 * 1024
 /** A round takes no more logs once it has this size, because the event loop copies it. */
 const ROUND_BYTES = 4 * 1024 * 1024
+/** Syncing the segments costs about as much as copying this many bytes, and `BYTES_PER_LOG` more for each log. */
+export const IN_PLACE_BYTES = 128 * 1024
+const BYTES_PER_LOG = 8 * 1024
 /**
  * A small round that makes the file grow writes these after itself. The next rounds then change neither its size nor
  * its blocks, so their syncs need no commit of the file system.
  */
 const ZEROS = Buffer.alloc(256 * 1024)
 const SMALL_ROUND_BYTES = ZEROS.length / 4
-/** Leaves threads of Node's pool to the rounds. */
-const FLUSHED_AT_ONCE = 2
+/** Logs that flush together share a sync (shared-syncs.ts). More would take too long a turn of the event loop. */
+const FLUSHED_AT_ONCE = 128
 
 /** A log, as the journal sees it. */
 export interface JournaledLog {
   readonly key: string
-  /** Returns the batches that are not durable yet. Undefined if there are none, or if only a flush will do. */
-  unsynced(): Copy | undefined
+  /** The size of the batches that are not durable yet. 0 if only a sync of the segments will do. */
+  unsyncedBytes(): number
+  /** Returns these batches. Undefined if recovery could not use the copy. */
+  copy(): Copy | undefined
+  /** Undefined while the log is being truncated. */
+  durableOffset(): number | undefined
   /** Makes the log's copies needless. */
   flush(): Promise<void>
 }
@@ -55,6 +65,7 @@ interface JournalFile {
 
 interface Round {
   readonly logs: Set<JournaledLog>
+  readonly noted: Set<JournaledLog>
   readonly voided: Set<string>
   readonly ended: Promise<void>
 }
@@ -63,6 +74,7 @@ export class Journal {
   readonly #files: Files
   readonly #health: DirectoryHealth
   readonly #logger: Logger
+  readonly #checkpoint: () => Promise<void>
   #made = 0
   #current: JournalFile | undefined
   /** The file that is being retired. */
@@ -73,7 +85,12 @@ export class Journal {
   #rounds: Promise<void> = Promise.resolve()
   #isStopped = false
 
-  constructor(options: { files: Files; health: DirectoryHealth; logger: Logger }) {
+  /** `checkpoint` makes the recovery points durable. */
+  constructor(
+    options: { files: Files; health: DirectoryHealth; logger: Logger },
+    checkpoint: () => Promise<void>,
+  ) {
+    this.#checkpoint = checkpoint
     this.#files = options.files
     this.#health = options.health
     this.#logger = options.logger
@@ -83,6 +100,13 @@ export class Journal {
   offer(log: JournaledLog): Promise<void> {
     const round = this.#nextRound()
     round.logs.add(log)
+    return round.ended
+  }
+
+  /** Writes down the log's durable offset, so that recovery can tell damage from a torn write. Rejects like `offer`. */
+  noteEnd(log: JournaledLog): Promise<void> {
+    const round = this.#nextRound()
+    round.noted.add(log)
     return round.ended
   }
 
@@ -103,21 +127,25 @@ export class Journal {
     const begun = this.#rounds.then(() => new Promise((resolve) => setImmediate(resolve)))
     const ended = begun.then(() => this.#health.repeatable(this.#health.path, () => this.#run()))
     this.#rounds = ended.catch(() => {})
-    this.#next = { logs: new Set(), voided: new Set(), ended }
+    this.#next = { logs: new Set(), noted: new Set(), voided: new Set(), ended }
     return this.#next
   }
 
   async #run(): Promise<void> {
-    const { logs, voided } = this.#next!
+    const { logs, noted, voided } = this.#next!
     this.#next = undefined
     this.#health.mustBeOnline()
     if (this.#isFull) void this.retire()
-    const copies = this.#isFull || this.#isStopped ? [] : copiesOf(logs)
+    const isOpen = !this.#isFull && !this.#isStopped
+    const copies = isOpen ? copiesOf(logs) : []
+    const ends = isOpen ? [...noted].filter((log) => log.durableOffset() !== undefined) : []
     const entries: JournalEntry[] = [...voided].map((key) => ({ key, batches: Buffer.alloc(0) }))
     for (const [{ key }, { batches }] of copies) entries.push({ key, batches })
+    for (const log of ends) entries.push(endEntry(log.key, log.durableOffset()!))
     if (entries.length === 0) return
     const target = (this.#current ??= this.#create())
     for (const [log] of copies) target.logs.set(log.key, log)
+    for (const log of ends) target.logs.set(log.key, log)
     write(target, encodeRound(entries))
     await target.file.sync()
     if (!target.hasDurableName) await markJournal(this.#files, target.file.path)
@@ -150,6 +178,7 @@ export class Journal {
     await atOnce(FLUSHED_AT_ONCE, former.logs.values(), (log) => log.flush())
     this.#health.mustBeOnline()
     if (this.#isStopped) return
+    await this.#checkpoint()
     former.file.close()
     await this.#health.repeatable(former.file.path, () => removeJournal(this.#files, former.file.path))
     this.#former = undefined
@@ -171,18 +200,25 @@ export class Journal {
   }
 }
 
-function copiesOf(logs: Iterable<JournaledLog>): [JournaledLog, Copy][] {
-  const copies: [JournaledLog, Copy][] = []
-  let sizeBytes = 0
+function copiesOf(logs: ReadonlySet<JournaledLog>): [JournaledLog, Copy][] {
+  const small: JournaledLog[] = []
+  let smallBytes = 0
   for (const log of logs) {
-    const copy = log.unsynced()
-    if (copy === undefined) continue
-    copies.push([log, copy])
-    sizeBytes += copy.batches.length
-    if (sizeBytes >= ROUND_BYTES) break
+    const sizeBytes = log.unsyncedBytes()
+    if (sizeBytes === 0 || isCheaperInPlace(sizeBytes, 1) || smallBytes >= ROUND_BYTES) continue
+    small.push(log)
+    smallBytes += sizeBytes
+  }
+  const copies: [JournaledLog, Copy][] = []
+  for (const log of isCheaperInPlace(smallBytes, small.length) ? [] : small) {
+    const copy = log.copy()
+    if (copy !== undefined) copies.push([log, copy])
   }
   return copies
 }
+
+const isCheaperInPlace = (sizeBytes: number, logs: number): boolean =>
+  sizeBytes > IN_PLACE_BYTES + logs * BYTES_PER_LOG
 
 /** If the disk is full, the next round overwrites what was written of this one. */
 function write(target: JournalFile, round: Buffer): void {

@@ -17,9 +17,6 @@ import type { LogWriter } from './log-writer.ts'
 import type { PartitionLogOptions } from './partition-log.ts'
 import type { ProducerSnapshots } from './producer-snapshots.ts'
 
-/** More bytes than this are cheaper to flush in their segment than to write twice. */
-export const MAX_COPY_BYTES = 128 * 1024
-
 export interface LogFlusherOptions extends Pick<
   PartitionLogOptions,
   'directory' | 'clock' | 'logger' | 'checkpoint' | 'health' | 'journal' | 'topicId' | 'topic' | 'partition'
@@ -41,6 +38,11 @@ export class LogFlusher {
   #cuts = 0
   #flushedCuts = 0
   #queued: Promise<void> | undefined
+  #queuedSync: Promise<void> | undefined
+  /** The offset up to which the queued sync must reach. */
+  #wantedOffset = 0
+  /** Settles when the journal has noted the last sync of the segments. */
+  #noted: Promise<void> | undefined
   #cancelTimed: (() => void) | undefined
   #isStopped = false
 
@@ -51,7 +53,9 @@ export class LogFlusher {
     this.#durableOffset = recoveryPoint
     this.#journaled = {
       key: journalKey(options),
-      unsynced: () => this.#unsynced(),
+      unsyncedBytes: () => this.#unsyncedBytes(),
+      copy: () => this.#copy(),
+      durableOffset: () => (this.#cuts === this.#flushedCuts ? this.#durableOffset : undefined),
       flush: () => (this.#isStopped ? Promise.resolve() : this.flush()),
     }
   }
@@ -113,27 +117,51 @@ export class LogFlusher {
    * Call this only inside a task, or before the log is in use. It does not cover records that are appended meanwhile.
    */
   async flushNow(): Promise<void> {
-    this.#options.writer.write()
-    const end = this.#options.writer.logEndOffset
-    const cuts = this.#cuts
-    for (const segment of this.#options.segments.all.filter(({ isDirty }) => isDirty)) await segment.flush()
-    await this.#options.snapshots.flush()
-    await this.#options.segments.syncNames()
-    // A full disk may refuse the epochs, but recovery finds them in the batches.
-    this.#durableOffset = Math.max(this.#durableOffset, end)
-    this.#flushedCuts = cuts
+    const end = await this.#syncSegments()
     await this.#options.epochs.flush(end)
     this.#recoveryPoint = Math.max(this.#recoveryPoint, end)
   }
 
-  /** Makes everything that was written so far durable: by the journal if it can, or else by a flush. */
+  /** Returns the offset that it has made durable. That needs no leader epochs, because recovery finds them in the batches. */
+  async #syncSegments(): Promise<number> {
+    const { writer, segments, snapshots } = this.#options
+    writer.write()
+    const [end, cuts] = [writer.logEndOffset, this.#cuts]
+    for (const segment of segments.all.filter(({ isDirty }) => isDirty)) await segment.flush()
+    await snapshots.flush()
+    await segments.syncNames()
+    this.#durableOffset = Math.max(this.#durableOffset, end)
+    this.#flushedCuts = cuts
+    return end
+  }
+
+  /** Makes everything that was written so far durable: by a copy in the journal, or else in the segments. */
   async sync(): Promise<void> {
     const { writer, journal, health } = this.#options
     const end = writer.logEndOffset
-    // A flush may succeed where the journal has no space. A failed sync has taken the directory offline.
-    if (this.#mayCopy) await journal.offer(this.#journaled).catch(() => {})
+    // The round also gathers the logs that need their segments synced, so that they can share that.
+    // That may succeed where the journal has no space. A failed sync has taken the directory offline.
+    await journal.offer(this.#journaled).catch(() => {})
     health.mustBeOnline()
-    if (this.#durableOffset < end) await this.flush()
+    if (this.#durableOffset < end) await this.#syncInPlace(end)
+    await this.#noted
+    health.mustBeOnline()
+  }
+
+  /** Calls that arrive before the sync begins share it. */
+  #syncInPlace(end: number): Promise<void> {
+    const { exclusive, health, directory, journal } = this.#options
+    this.#wantedOffset = Math.max(this.#wantedOffset, end)
+    this.#queuedSync ??= exclusive(async () => {
+      const wanted = this.#wantedOffset
+      this.#queuedSync = undefined
+      this.#wantedOffset = 0
+      // The sync before this one may have covered it.
+      if (this.#durableOffset >= wanted) return
+      await health.repeatable(directory, async () => void (await this.#syncSegments()))
+      this.#noted = journal.noteEnd(this.#journaled).catch(() => {})
+    })
+    return this.#queuedSync
   }
 
   /** Recovery continues only a segment that has a batch on disk. */
@@ -142,13 +170,16 @@ export class LogFlusher {
     return hasBatch && this.#cuts === this.#flushedCuts && !this.#isStopped
   }
 
-  #unsynced(): Copy | undefined {
+  #unsyncedBytes(): number {
+    const { segments, writer } = this.#options
+    if (this.#durableOffset >= writer.logEndOffset || !this.#mayCopy) return 0
+    return segments.active.sizeBytes - segments.active.positionOf(this.#durableOffset)
+  }
+
+  #copy(): Copy | undefined {
     const { segments, writer, epochs } = this.#options
-    const [from, end] = [this.#durableOffset, writer.logEndOffset]
-    if (from >= end || !this.#mayCopy) return undefined
-    const position = segments.active.positionOf(from)
-    const sizeBytes = segments.active.sizeBytes - position
-    if (sizeBytes > MAX_COPY_BYTES) return undefined
+    const [from, end, sizeBytes] = [this.#durableOffset, writer.logEndOffset, this.#unsyncedBytes()]
+    const position = segments.active.sizeBytes - sizeBytes
     const batches = segments.active.read(position, sizeBytes, (size) => Buffer.allocUnsafe(size))
     // Recovery must be able to use the copy. It cannot after a gap, or in a new leader epoch.
     if (continuation([batches], from, epochs.epochAt(from - 1)).at(-1)?.lastOffset !== end - 1)

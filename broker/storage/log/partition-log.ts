@@ -401,6 +401,8 @@ export class PartitionLog {
   }
 
   updateConfig(topicConfig: TopicConfig): void {
+    const isSyncedNow = topicConfig.get('flush.messages') < this.#topicConfig.get('flush.messages')
+    if (isSyncedNow && this.durableOffset < this.logEndOffset) this.#flusher.flushInBackground()
     this.#topicConfig = topicConfig
     this.#limits = segmentLimits(topicConfig)
   }

@@ -34,15 +34,15 @@ const settle = async (): Promise<void> => {
 test('flushes every flush.messages records before it answers the append that completes them', async () => {
   log.updateConfig(storageConfig.topic(new Map([['flush.messages', '3']])))
   await log.appendAsLeader(clientBatch(['a', 'b']), 1)
-  expect(log.recoveryPoint).toBe(0)
+  expect(log.durableOffset).toBe(0)
   await log.appendAsLeader(clientBatch(['c']), 1)
-  expect(log.recoveryPoint).toBe(3)
+  expect(log.durableOffset).toBe(3)
 })
 
 test('flush.messages also applies to followers, so that the leader counts only flushed records', async () => {
   log.updateConfig(storageConfig.topic(new Map([['flush.messages', '1']])))
   await log.appendAsFollower(clientBatch(['a', 'b']))
-  expect(log.recoveryPoint).toBe(2)
+  expect(log.durableOffset).toBe(2)
 })
 
 test('flushes records when they are flush.ms old', async () => {

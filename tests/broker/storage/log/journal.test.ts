@@ -1,9 +1,13 @@
 /** With `flush.messages=1`, the logs of a directory share one sync, and lose nothing in a power cut. */
 import { readLogDirectory } from '../../../../broker/storage/directories/directory-reading.ts'
 import type { Files } from '../../../../broker/storage/files.ts'
-import { journalPaths } from '../../../../broker/storage/log/journal-file.ts'
-import { JOURNAL_FILE_BYTES } from '../../../../broker/storage/log/journal.ts'
-import { MAX_COPY_BYTES } from '../../../../broker/storage/log/log-flusher.ts'
+import {
+  journaledEnd,
+  journalKey,
+  journalPaths,
+  readJournal,
+} from '../../../../broker/storage/log/journal-file.ts'
+import { IN_PLACE_BYTES, JOURNAL_FILE_BYTES } from '../../../../broker/storage/log/journal.ts'
 import type { PartitionLog } from '../../../../broker/storage/log/partition-log.ts'
 import { stampBatch } from '../../../../common/protocol/record-batch.ts'
 import { CrashingFiles } from '../../../support/crashing-files.ts'
@@ -127,8 +131,19 @@ describe('in a power cut', () => {
 
   test('a large batch is safe without a copy', async () => {
     const { log } = await begin(files)
-    await append(log, 'b'.repeat(MAX_COPY_BYTES))
-    expect([log.recoveryPoint, journalPaths(files, DIRECTORY)]).toEqual([2, []])
+    const value = 'b'.repeat(2 * IN_PLACE_BYTES)
+    await append(log, value)
+    const journaled = readJournal(cutPower(files), DIRECTORY)
+    expect([journaled.has(journalKey(log)), journaledEnd(journaled, journalKey(log))]).toEqual([false, 2])
+    expect(await recovered(cutPower(files))).toEqual([`a${value}`])
+  })
+
+  test('a large round is safe without copies', async () => {
+    const { logs } = await begin(files, 20)
+    const value = 'b'.repeat(16 * 1024)
+    await Promise.all(logs.map((log) => append(log, value)))
+    expect([...readJournal(files, DIRECTORY).keys()].filter((key) => !key.startsWith('end '))).toEqual([])
+    expect(await recovered(cutPower(files))).toEqual(logs.map(() => `a${value}`))
   })
 
   test('a refused write cannot return, because the next append flushes its segment', async () => {
@@ -139,7 +154,8 @@ describe('in a power cut', () => {
     disk.isFull = false
     manager.healths[0]!.spaceFound()
     await append(log, 'c')
-    expect(log.recoveryPoint).toBe(2)
+    expect(readJournal(files, DIRECTORY).has(journalKey(log))).toBe(false)
+    expect(await recovered(cutPower(files))).toEqual(['ac'])
   })
 })
 
@@ -182,11 +198,11 @@ describe('on a real disk', () => {
   test('a log flushes for itself if the journal finds no space', async () => {
     files.limitSpace(`${directory}/.journal`, 10)
     await append(scene.log, 'b')
-    expect(scene.log.recoveryPoint).toBe(2)
+    expect(scene.log.durableOffset).toBe(2)
   })
 
   test('a full file is removed while appends go on', async () => {
-    const value = 'b'.repeat(MAX_COPY_BYTES - 100)
+    const value = 'b'.repeat(IN_PLACE_BYTES / scene.logs.length)
     while (scene.log.sizeBytes * scene.logs.length < 1.1 * JOURNAL_FILE_BYTES)
       await Promise.all(scene.logs.map((log) => append(log, value)))
     await waitUntil(
