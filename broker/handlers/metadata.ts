@@ -40,9 +40,12 @@ type PartitionResponse = TopicResponse['partitions'][number]
 
 const LISTENER_NOT_FOUND = errorCode('LISTENER_NOT_FOUND')
 const FORBIDDEN = errorCode('TOPIC_AUTHORIZATION_FAILED')
+const UNKNOWN = errorCode('UNKNOWN_TOPIC_OR_PARTITION')
 const FIRST_VERSION_WITH_NULL = 1
 const FIRST_VERSION_WITH_LISTENER_ERROR = 6
 const FIRST_VERSION_BY_ID = 12
+/** KafkaJS does not ask again if a topic is unknown. So the response waits for the topics that its request creates. */
+const CREATED_WITHIN_MS = 5000
 /** A topic takes as long as four of its partitions. */
 const EFFORT_OF_PARTITION = 1 / 4
 
@@ -109,6 +112,7 @@ async function describeAsked(
 ): Promise<TopicResponse[]> {
   const { image } = context.metadata
   const seen = new Set<string>()
+  const creations: Promise<void>[] = []
   const described: TopicResponse[] = []
   await visitEach(
     topics,
@@ -118,13 +122,21 @@ async function describeAsked(
       seen.add(identity)
       described.push(
         topicId === ZERO_UUID
-          ? describeByName(name, request, context)
+          ? describeByName(name, request, context, creations)
           : describeById(topicId, request, context),
       )
     },
     (topic) => effortOf(topicOf(topic, image)),
   )
-  return described
+  if (creations.length === 0) return described
+  await new Promise<void>((resolve) => {
+    const cancel = context.clock.after(CREATED_WITHIN_MS, resolve)
+    void Promise.all(creations).then(cancel).then(resolve)
+  })
+  return described.map((one) => {
+    const created = one.errorCode === UNKNOWN && context.metadata.image.topics.get(one.name ?? '')
+    return created ? describeTopic(created, request, context) : one
+  })
 }
 
 function topicOf({ name, topicId }: AskedTopic, image: MetadataImage): TopicImage | undefined {
@@ -135,7 +147,12 @@ function effortOf(topic: TopicImage | undefined): number {
   return 1 + (topic?.partitions.length ?? 0) * EFFORT_OF_PARTITION
 }
 
-function describeByName(name: string | null, request: Request, context: RequestContext): TopicResponse {
+function describeByName(
+  name: string | null,
+  request: Request,
+  context: RequestContext,
+  creations: Promise<void>[],
+): TopicResponse {
   if (name === null) throw new KafkaError('INVALID_REQUEST', 'a topic has neither a name nor an id')
   const asked = { name, topicId: ZERO_UUID }
   if (!context.access.allows('describe', 'Topic', name))
@@ -153,10 +170,12 @@ function describeByName(name: string | null, request: Request, context: RequestC
   }
   // Each internal topic is created by the part of the broker that uses it, with special settings.
   if (creates && !isInternal(name)) {
-    context.topics.createAutomatically(name, () => auditChanges(context, 'Metadata', [{ topic: name }]))
+    creations.push(
+      context.topics.createAutomatically(name, () => auditChanges(context, 'Metadata', [{ topic: name }])),
+    )
   }
   return {
-    ...missing(asked, errorCode('UNKNOWN_TOPIC_OR_PARTITION')),
+    ...missing(asked, UNKNOWN),
     topicAuthorizedOperations: operationsOn(name, request, context),
   }
 }

@@ -32,7 +32,7 @@ export interface TopicCreatorOptions {
 export class TopicCreator {
   readonly #options: TopicCreatorOptions
   readonly #automatic = new SerialQueue(MAX_AUTOMATIC)
-  readonly #pending = new Set<string>()
+  readonly #pending = new Map<string, Promise<void>>()
 
   constructor(options: TopicCreatorOptions) {
     this.#options = options
@@ -75,15 +75,18 @@ export class TopicCreator {
     return this.#options.metadata.createTopic({ name: topic.name, assignment, configs: topic.configs })
   }
 
-  /** Creates a topic with the broker's defaults in the background. Clients see the result in the metadata. */
-  createAutomatically(name: string, onCreated: () => void): void {
-    if (this.#pending.has(name) || this.#pending.size >= MAX_AUTOMATIC) return
-    this.#pending.add(name)
-    void this.#automatic
-      .run(() => this.#createWithDefaults(name))
-      .then(onCreated)
-      .catch((error: unknown) => this.#logFailure(name, error))
-      .finally(() => this.#pending.delete(name))
+  /** Creates a topic with the broker's defaults. Never rejects: clients see the result in the metadata. */
+  async createAutomatically(name: string, onCreated: () => void): Promise<void> {
+    if (!this.#pending.has(name) && this.#pending.size < MAX_AUTOMATIC)
+      this.#pending.set(
+        name,
+        this.#automatic
+          .run(() => this.#createWithDefaults(name))
+          .then(onCreated)
+          .catch((error: unknown) => this.#logFailure(name, error))
+          .finally(() => this.#pending.delete(name)),
+      )
+    await this.#pending.get(name)
   }
 
   async #createWithDefaults(name: string): Promise<void> {

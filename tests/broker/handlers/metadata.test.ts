@@ -88,12 +88,11 @@ describe('Metadata of two brokers', () => {
     expect(errorOf(await ask(9, { topics: [{ name }] }))).toBe('INVALID_TOPIC_EXCEPTION')
   })
 
-  test('creates an unknown topic after the response, unless the client forbids it', async () => {
+  test('creates an unknown topic before the response, unless the client forbids it', async () => {
     const quiet = { topics: [{ name: 'wanted' }], allowAutoTopicCreation: false }
     expect(errorOf(await ask(9, quiet))).toBe('UNKNOWN_TOPIC_OR_PARTITION')
     expect(errorOf(await ask(9, quiet))).toBe('UNKNOWN_TOPIC_OR_PARTITION')
-    expect(errorOf(await ask(9, { topics: [{ name: 'wanted' }] }))).toBe('UNKNOWN_TOPIC_OR_PARTITION')
-    await waitUntil(async () => errorOf(await ask(9, quiet)) === 'NONE', 'the topic is there')
+    expect(errorOf(await ask(9, { topics: [{ name: 'wanted' }] }))).toBe('NONE')
     const { partitions } = (await ask(9, quiet)).topics[0]!
     expect(partitions.map(({ replicaNodes }) => replicaNodes.length)).toEqual([2, 2])
   })

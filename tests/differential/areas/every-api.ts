@@ -278,7 +278,7 @@ export const READING: Readonly<Record<string, Row>> = {
 
 /** All other APIs. No answer depends on how soon a broker learns of an earlier change of the metadata. */
 const CHANGING: Readonly<Record<string, Row>> = {
-  'Metadata that creates a topic': row([TOPIC], (n) => metadata([n.automatic], true)),
+  'Metadata that creates a topic': row([TOPIC], (n) => eventually(metadata([n.automatic], true))),
   Produce: row([TOPIC, TRANSACTION], (n) => [
     produce(three(n), 12),
     produce([n.topic], 13),
