@@ -8,6 +8,7 @@ export const GUARD_KEY = 'schemas.guard'
 export const GUARDED = {
   [GUARD_KEY]: 'true',
   'cleanup.policy': 'compact',
+  // A cluster that risks its last records must not lose the schema of records that it keeps.
   'flush.messages': '1',
   'unclean.leader.election.enable': 'false',
   'backup.enable': 'true',

@@ -46,7 +46,6 @@ ssh:
 # All that follows is optional; the values are the defaults.
 broker:
   settings: {} # lines for every broker's server.properties, as: log.retention.hours: 72
-  # With log.flush.interval.messages: 1 there, even a power cut of all machines loses nothing. Writes wait for the disks.
   processes: auto # brokers on each node; auto: one for four cores, at most 4. To change it later: set-brokers
   memoryMiB: 5120 # for all brokers of a node
 

@@ -6055,7 +6055,7 @@ var StateFile = class {
     const database = this.#database;
     database.exec(`
       PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
-      PRAGMA journal_size_limit = ${MAX_IDLE_LOG_BYTES}; BEGIN`);
+      PRAGMA checkpoint_fullfsync = ON; PRAGMA journal_size_limit = ${MAX_IDLE_LOG_BYTES}; BEGIN`);
     const format = Number(database.prepare("PRAGMA user_version").get()["user_version"]);
     if (format > FORMAT)
       throw new StreamsError(

@@ -126,17 +126,17 @@ export const TOPIC_KEYS = {
   },
   'flush.messages': {
     type: 'long',
-    default: LONG_MAX,
+    default: 1,
     min: 1,
     broker: [{ key: 'log.flush.interval.messages' }],
-    doc: 'The broker flushes a partition to disk when the partition has this many unflushed records. With 1, it acknowledges only records that are on disk. Partitions share their syncs.',
+    doc: 'The broker syncs a partition when it has this many unsynced records. With 1, it acknowledges only records that are on disk. With more, a power cut of all machines can lose acknowledged records. 9223372036854775807 turns the sync off.',
   },
   'flush.ms': {
     type: 'long',
     default: LONG_MAX,
     min: 0,
     broker: [{ key: 'log.flush.interval.ms' }, { key: 'log.flush.scheduler.interval.ms' }],
-    doc: 'The broker flushes a partition to disk when its oldest unflushed record reaches this age, in milliseconds.',
+    doc: 'The broker syncs a partition when its oldest unsynced record reaches this age, in milliseconds. It matters only if flush.messages is above 1.',
   },
   'index.interval.bytes': {
     type: 'int',

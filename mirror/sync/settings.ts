@@ -44,9 +44,10 @@ export function wantedSettings(entries: readonly ConfigValue[]): Record<string, 
   for (const { name, value, source } of entries) {
     if (value === null) continue
     if (name === BOTH_TIME_LIMITS) for (const limit of TIME_LIMITS) wanted[limit] ??= value
-    const isSet = IF_SET.test(name) && source !== 'DEFAULT_CONFIG'
-    if (ALWAYS.has(name) || isSet || name === RESERVED_KEY || (name === 'flush.messages' && value === '1'))
-      wanted[name] = value
+    // Any other value would turn our sync off, although on Kafka it may have been set to sync more often.
+    const isSynced = name === 'flush.messages' && value === '1'
+    const isSet = (IF_SET.test(name) || isSynced) && source !== 'DEFAULT_CONFIG'
+    if (ALWAYS.has(name) || isSet || name === RESERVED_KEY) wanted[name] = value
   }
   if (Number(wanted['segment.bytes']) < MIN_SEGMENT_BYTES) wanted['segment.bytes'] = String(MIN_SEGMENT_BYTES)
   // In Redpanda, a negative value means no limit. Kafka has no such value for these settings.

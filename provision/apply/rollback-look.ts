@@ -1,4 +1,5 @@
 /** Finds what a rollback would do. It changes nothing: the preview ends here. */
+import { listed } from '../../common/runtime/words.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'
@@ -18,7 +19,7 @@ import { isHalfWay, rollbackTarget, type HostReleases } from '../release/rollbac
 import { addressesOf } from '../steps/addresses.ts'
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
 import { hasKept, keptHost, usedBy } from '../steps/kept-host.ts'
-import { ignoredKeys, keysKnownTo } from '../steps/kept-settings.ts'
+import { ignoredKeys, keysKnownTo, saferDefaults } from '../steps/kept-settings.ts'
 import { refuseOldRelease, releaseVersion } from '../steps/old-release.ts'
 import { lookAtRelease, switchTo } from '../steps/release.ts'
 import { lookAtServices, type PlannedHost } from '../steps/services.ts'
@@ -107,7 +108,15 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
   const ended = hosts.flatMap((host, index) =>
     endedSettings(inEffect(present[index]!, host), inEffect(host.plan.settings, host), host.plan.ignored),
   )
-  const settings = [...new Map(ended.map((one) => [one.key, one])).values()]
+  const safer = saferDefaults(known)
+  const settings = [...new Map(ended.map((one) => [one.key, one])).values()].filter(
+    ({ key, before, after }) => before !== null || after !== safer.get(key),
+  )
+  const written = ended.filter((one) => !settings.some(({ key }) => key === one.key))
+  if (written.length > 0)
+    remarks.push(
+      `release ${release} has less safe defaults, so server.properties gets ${listed([...new Set(written.map(({ key, after }) => `${key}=${after}`))])}. Set the same in cluster.yaml before you use the brokerkit of that release`,
+    )
   const unknown = settings.filter(({ key, isIgnored }) => isIgnored && key in (file?.broker.settings ?? {}))
   if (unknown.length > 0)
     remarks.push(

@@ -188,7 +188,6 @@ function services(beginning: Beginning): string {
 # All that follows is optional; the values are ${size.values}.
 broker:
   settings: {} # lines for every broker's server.properties, as: log.retention.hours: 72
-  # With log.flush.interval.messages: 1 there, even a power cut of all machines loses nothing. Writes wait for the disks.
   processes: auto # brokers on each node; auto: one for four cores, at most 4. To change it later: set-brokers
   memoryMiB: ${size.brokerMiB} # for all brokers of a node
 

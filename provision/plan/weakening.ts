@@ -224,6 +224,7 @@ function counts(key: TopicKey, topic: TopicConfig): boolean {
     )
   if (key.startsWith('retention.')) return topic.get('cleanup.policy').includes('delete')
   if (key === 'remote.storage.enable') return !topic.get('remote.log.download.on.disable')
+  if (key === 'flush.ms') return topic.get('flush.messages') > 1
   if (key.startsWith('local.')) return topic.get('remote.storage.enable')
   return !/^(min\.compaction|delete\.retention)/.test(key) || topic.get('cleanup.policy').includes('compact')
 }

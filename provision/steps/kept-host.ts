@@ -16,7 +16,7 @@ import { parseProperties } from '../../common/properties/properties-file.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'
 import { withDisksOf, withPresentDisks } from './kept-disks.ts'
 import { withPresentProcesses } from './kept-processes.ts'
-import { refusedKeys, unfinishedKeys, withValuesOf, type KnownKeys } from './kept-settings.ts'
+import { refusedKeys, saferDefaults, unfinishedKeys, withValuesOf, type KnownKeys } from './kept-settings.ts'
 import { textsOn } from './settings.ts'
 import type { Settings } from '../plan/weakening.ts'
 
@@ -50,7 +50,10 @@ export async function keptHost(
   const texts = await (isOwn ? keptTexts(node, used, release) : borrowedTexts(node, holder, release))
   const [kept, present] = [parseProperties(texts.serverProperties), await presentSettings(node)]
   const undone = [...refusedKeys(known, present), ...unfinishedKeys(kept, present, unreached)]
-  const settings = withValuesOf(kept, undone, present)
+  // After an upgrade that has stopped, the cluster as a whole has never had today's defaults.
+  const safer = saferDefaults(unreached === undefined ? known : undefined)
+  const unset = [...safer.keys()].filter((key) => !present.has(key))
+  const settings = withValuesOf(safer, unset, withValuesOf(kept, undone, present))
   const serverProperties = isDeepStrictEqual(settings, kept)
     ? texts.serverProperties
     : propertiesText(settings)

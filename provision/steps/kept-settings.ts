@@ -1,11 +1,11 @@
 /** Keeps the present settings of a broker when it goes back to an earlier release, and finds the settings that the release lacks. */
-import { isBrokerKey } from '../../broker/config/broker-keys.ts'
-import { problemOf, type KeyRow } from '../../broker/config/key-row.ts'
+import { BROKER_KEYS, isBrokerKey } from '../../broker/config/broker-keys.ts'
+import { formatValue, problemOf, type KeyRow } from '../../broker/config/key-row.ts'
 import { isSecuritySetting, rowOfSetting, splitKey } from '../../broker/config/listener-keys.ts'
 import { HOME, USER } from '../commands/host-layout.ts'
 import { keysOfRelease } from '../commands/on-host.ts'
 import { differingKeys } from '../plan/settings-in-effect.ts'
-import { isGuarded, type Settings } from '../plan/weakening.ts'
+import { isGuarded, weakenings, type InEffect, type Settings } from '../plan/weakening.ts'
 import type { Host, Output } from '../ssh/host.ts'
 
 /** The settings of a release's broker. Undefined if the release does not say, as a later one may not. */
@@ -27,6 +27,21 @@ export function ignoredKeys(known: KnownKeys, settings: Settings): string[] {
   const hasEffect = (row: KeyRow | undefined): boolean => row !== undefined && row.withoutEffect === undefined
   return [...settings.keys()].filter(
     (key) => known !== undefined && hasEffect(rowOfSetting(key)) && !hasEffect(rowIn(known, key)),
+  )
+}
+
+/** Today's defaults that are safer than those of the release. A broker that goes back to it keeps them as lines in its file. */
+export function saferDefaults(known: KnownKeys): Settings {
+  const withOnly = (key: string, value: string): InEffect => ({
+    broker: new Map([[key, value]]),
+    topics: new Map(),
+  })
+  return new Map(
+    Object.entries<KeyRow>(BROKER_KEYS).flatMap(([key, row]) => {
+      const [ours, theirs] = [row, known?.[key]].map((one) => formatValue(one?.default ?? null, row.type))
+      if (!ours || !theirs || ours === theirs) return []
+      return weakenings(withOnly(key, ours), withOnly(key, theirs)).length > 0 ? [[key, ours] as const] : []
+    }),
   )
 }
 

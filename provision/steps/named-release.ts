@@ -12,6 +12,7 @@ import { unpackArchive } from '../release/archive.ts'
 import { programOf, PRINT_KEYS } from '../commands/on-host.ts'
 import { lookAtRelease, packRelease, parseRelease, type FoundRelease } from '../commands/release.ts'
 import type { Output } from '../ssh/host.ts'
+import { propertiesOn } from '../cluster/security-mode.ts'
 import { usedBy } from './kept-host.ts'
 import { HOME, USER } from '../commands/host-layout.ts'
 import { planFromTexts, type ClusterSettings, type NodePlan } from '../plan/plan.ts'
@@ -22,7 +23,14 @@ import { archiveOf, idOfSums, parseSums, type Release, type ReleaseOptions } fro
 import type { Node } from '../hosts/node.ts'
 import { versionOfManifest } from '../release/versions.ts'
 import { readFile as readOnHost } from '../commands/files.ts'
-import { ignoredKeys, keysIn, keysKnownTo, refusedKeys, type KnownKeys } from './kept-settings.ts'
+import {
+  ignoredKeys,
+  keysIn,
+  keysKnownTo,
+  refusedKeys,
+  saferDefaults,
+  type KnownKeys,
+} from './kept-settings.ts'
 import { refuseOldRelease, releaseVersion } from './old-release.ts'
 import type { Settings } from '../plan/weakening.ts'
 
@@ -68,16 +76,21 @@ export async function namedRelease(
   return {
     release: { id, architecture: options.architecture, ...archive },
     async plan(those, settings) {
-      const answer = await ask(settings)
+      const [known, present] = await Promise.all([
+        first === undefined ? whileUnpacked(archive.file, id, keysHere) : keysKnownTo(first.host, id),
+        propertiesOn(nodes),
+      ])
+      // Hosts that have only ever used the release keep its defaults.
+      const goesBack = found.some(({ current }) => current !== undefined && current !== id)
+      const safer = [...saferDefaults(known)].filter(
+        ([key, value]) => goesBack || present.some((one) => one.get(key) === value),
+      )
+      const brokerSettings = { ...Object.fromEntries(safer), ...settings.brokerSettings }
+      const answer = await ask({ ...settings, brokerSettings })
       const plans = those.map(({ inventory }) => {
         const texts = answer[settings.nodes.findIndex((one) => one.id === inventory.id)]!
         return planFromTexts(inventory, texts, settings.trust)
       })
-      if (found.every(({ current }) => current === id) && Object.keys(settings.brokerSettings).length === 0)
-        return plans
-      const known = await (first === undefined
-        ? whileUnpacked(archive.file, id, keysHere)
-        : keysKnownTo(first.host, id))
       const ignored = ignoredBy(id, known, plans[0]!.settings, options)
       return plans.map((plan, index) =>
         found[nodes.indexOf(those[index]!)]?.current === id ? plan : { ...plan, ignored },

@@ -66,7 +66,7 @@ export interface SelfTest extends SelfTestResult {
 
 /** etcd's own limit. If syncs take longer than heartbeats, the members elect a new leader again and again. */
 const MAX_QUORUM_SYNC_P99_MS = 10
-/** Records do not wait for the broker's syncs. Checkpoints and a clean stop do. */
+/** Each write with acks=all waits for two or three of these syncs. */
 const MAX_LOG_SYNC_P99_MS = 100
 /** About half the speed of a 1 Gbit/s link. A follower that catches up must not fall further behind. */
 const MIN_WRITE_MBPS = 50

@@ -19,6 +19,8 @@ const DEFAULTS = {
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': '500',
   'quorum.session.timeout.ms': '3000',
   'replica.fetch.backoff.ms': '100',
+  // The data ends with the test, so no write needs to wait for the disk.
+  'log.flush.interval.messages': '9223372036854775807',
   'disk.reserve.percent': '0',
   'disk.reserve.min.bytes': '0',
 }

@@ -149,3 +149,20 @@ test('compaction keeps the time of arrival, so a topic that also deletes still e
   await waitUntil(() => (first()?.ino ?? ino) !== ino, 'the segment is compacted')
   expect(first()!.mtimeMs).toBeLessThanOrEqual(writtenMs)
 })
+
+test('only flush.messages turns the sync off', async () => {
+  await start(1)
+  const never = '9223372036854775807'
+  const topics = { plain: {}, timed: { 'flush.ms': '1000' }, lazy: { 'flush.messages': never } }
+  await createTopics(
+    cluster,
+    Object.entries(topics).map(([name, configs]) => ({ name, configs })),
+  )
+  const described = await describeConfigs(
+    cluster,
+    Object.keys(topics).map((name) => ({ type: 'topic', name })),
+  )
+  expect(
+    described.map(({ entries }) => entries.find(({ name }) => name === 'flush.messages')!.value),
+  ).toEqual(['1', '1', never])
+})

@@ -53,8 +53,8 @@ await describeWith(ext4Disks, 'a volume that stalls', () => {
   }, TIMEOUT_MS)
 
   test.each([
-    ['syncs', () => backing!, { 'flush.messages': '1' }],
-    ['writes', () => volume!, {}],
+    ['syncs', () => backing!, {}],
+    ['writes', () => volume!, { 'flush.messages': '9223372036854775807' }],
   ])(
     'if %s hang, the client goes on within seconds, and the broker names the disk and comes back',
     async (topic, frozen, configs) => {

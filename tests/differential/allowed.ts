@@ -119,7 +119,7 @@ export const ALLOWED: readonly Allowed[] = [
   },
   {
     case: 'configs: *',
-    path: /\.synonyms\.log\.cleaner\.delete\.retention\.ms/,
+    path: /\.synonyms\.log\.(cleaner\.delete\.retention\.ms|flush\.interval\.messages)/,
     reason: 'the default differs, and is listed beside the value that was given',
   },
   {

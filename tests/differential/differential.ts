@@ -18,6 +18,7 @@ import { Target } from './target.ts'
 const OF_KAFKA = {
   'default.replication.factor': '1',
   'min.insync.replicas': '1',
+  'log.flush.interval.messages': '9223372036854775807',
   'offsets.retention.minutes': '10080',
   'log.cleaner.delete.retention.ms': '86400000',
   'transaction.max.timeout.ms': '900000',

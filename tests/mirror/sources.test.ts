@@ -22,6 +22,16 @@ test("Redpanda's delete.retention.ms=-1 keeps tombstones for ever", async () => 
   await (await twoClusters()).target.create('users', wanted)
 })
 
+test.each([
+  ['9223372036854775807', 'DEFAULT_CONFIG', undefined],
+  ['10000', 'STATIC_BROKER_CONFIG', undefined],
+  ['10000', 'DYNAMIC_TOPIC_CONFIG', undefined],
+  ['1', 'DEFAULT_CONFIG', undefined],
+  ['1', 'STATIC_BROKER_CONFIG', '1'],
+] as const)('flush.messages=%s from %s gives the topic here %s of its own', (value, source, own) => {
+  expect(wantedSettings([{ name: 'flush.messages', value, source }])['flush.messages']).toBe(own)
+})
+
 test('check names the broker settings that differ', async () => {
   const two = await twoClusters({ 'offsets.retention.minutes': '129600', 'message.max.bytes': '5000000' })
   expect((await two.run('check')).staysBehind.filter((line) => line.includes('broker'))).toEqual([

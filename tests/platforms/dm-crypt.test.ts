@@ -284,7 +284,6 @@ function withBroker([image, { path: etcdFile }]: readonly [GuestImage, EtcdProgr
     const keys = {
       accept: ['os', 'cores', 'memory', 'disk'],
       quorum: { etcd: { file: etcdFile } },
-      broker: { settings: { 'log.flush.interval.messages': 1 } },
     }
     guest = await Guest.make(image, newPath('guest'), { memoryMiB: 1536, volumeMiB: 1024, keys })
     await guest.boot()

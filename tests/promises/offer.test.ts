@@ -25,9 +25,11 @@ const ON_PURPOSE: Readonly<Record<string, string>> = {
       'broker > min.insync.replicas',
       'broker > log.dir',
       'broker > log.cleaner.delete.retention.ms',
+      'broker > log.flush.interval.messages',
       'broker > offsets.retention.minutes',
       'broker > transaction.max.timeout.ms',
       'topic > delete.retention.ms',
+      'topic > flush.messages',
       'topic > min.insync.replicas',
     ].map((key) => [
       `settings > ${key} > default`,

@@ -31,7 +31,7 @@ async function tryOut(kind: DiskKind): Promise<Availability<SmallDisks>> {
   if (process.getuid?.() !== 0) return { available: false, missing: 'root, for mount' }
   const folder = await mkdtemp(path.join(os.tmpdir(), 'brokerkit-mount-'))
   try {
-    const disk = await mountDisk({ kind, folder, sizeMiB: 8 })
+    const disk = await mountDisk({ kind, folder, sizeMiB: kind === 'xfs' ? 300 : 8 })
     await disk.unmount()
     return { available: true, value: { kind } }
   } catch (error) {
@@ -43,4 +43,6 @@ async function tryOut(kind: DiskKind): Promise<Availability<SmallDisks>> {
 
 export const tmpfsDisks = smallDisks('tmpfs', 'small tmpfs file systems')
 export const ext4Disks = smallDisks('ext4', 'small ext4 file systems', ['e2fsprogs'])
+/** Its package also has xfs_io, which cuts the power of ext4 too. */
+export const xfsDisks = smallDisks('xfs', 'small XFS file systems', ['xfsprogs'])
 export const exfatDisks = smallDisks('exfat', 'small exFAT file systems', ['exfat-fuse', 'exfatprogs'])

@@ -285,6 +285,8 @@ export async function startEtcd(
     places?: readonly Place[]
     tls?: TlsPaths
     flags?: Readonly<Record<string, string>>
+    /** A folder for each member. Default: a temporary one for all. */
+    folders?: readonly string[]
   } = {},
 ): Promise<EtcdCluster> {
   const folder = await mkdtemp(path.join(tmpdir(), 'brokerkit-etcd-'))
@@ -296,7 +298,7 @@ export async function startEtcd(
       new EtcdMember(
         `m${i + 1}`,
         program.path,
-        folder,
+        options.folders?.[i] ?? folder,
         options.places?.[i] ?? LOOPBACK,
         [ports[2 * i]!, ports[2 * i + 1]!],
         options,

@@ -20,6 +20,9 @@ export const storageConfig = loadConfig({
   'disk.reserve.min.bytes': '0',
 })
 
+/** The setting of a topic that acknowledges from memory. */
+export const NO_SYNC = ['flush.messages', '9223372036854775807'] as const
+
 /** Rolls a segment every few batches, with an index entry for almost every batch. */
 export const smallSegments = storageConfig.topic(
   new Map([

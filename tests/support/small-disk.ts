@@ -4,21 +4,12 @@
  */
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import {
-  appendFileSync,
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  renameSync,
-  rmSync,
-  statfsSync,
-  statSync,
-} from 'node:fs'
+import { appendFileSync, existsSync, mkdirSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { execa } from 'execa'
 
 /** exFAT ignores letter case, as the usual disk of a Mac does. */
-export type DiskKind = 'tmpfs' | 'ext4' | 'exfat'
+export type DiskKind = 'tmpfs' | 'ext4' | 'xfs' | 'exfat'
 
 export interface DiskOptions {
   readonly kind: DiskKind
@@ -39,8 +30,10 @@ export class SmallDisk {
   /** Where the disk is mounted. */
   readonly path: string
   readonly #image: string | undefined
+  readonly #options: string
 
-  constructor(folder: string, image: string | undefined) {
+  constructor(folder: string, image: string | undefined, options = 'loop') {
+    this.#options = options
     this.path = folder
     this.#image = image
   }
@@ -88,6 +81,24 @@ export class SmallDisk {
     await execa('mount', ['--options', 'remount,abort', this.path])
   }
 
+  /** The file system writes nothing more, not even its journal. What was not on the device is gone after the next mount. */
+  async losePower(): Promise<void> {
+    await execa('xfs_io', ['-x', '-c', 'shutdown', this.path])
+  }
+
+  /** Mounts what the device has. */
+  async regainPower(): Promise<void> {
+    await this.unmount()
+    await this.#renewImage()
+    await this.mount()
+  }
+
+  /** The hosts of other suites have copies of all mounts. These keep the failed file system of the former image alive. */
+  async #renewImage(): Promise<void> {
+    await execa('cp', ['--sparse=always', this.#image!, `${this.#image}.copy`])
+    renameSync(`${this.#image}.copy`, this.#image!)
+  }
+
   /** Makes every write wait until `action` has ended, or this process has. For ext4 only. */
   async frozenDuring(action: () => Promise<void>): Promise<void> {
     const script = 'fsfreeze --freeze "$0" && echo && { read _; fsfreeze --unfreeze "$0"; }'
@@ -102,7 +113,7 @@ export class SmallDisk {
   }
 
   async mount(): Promise<void> {
-    const source = this.#image === undefined ? [] : ['--options', 'loop', this.#image]
+    const source = this.#image === undefined ? [] : ['--options', this.#options, this.#image]
     await execa('mount', [...source, this.path])
     mounted.add(this.path)
   }
@@ -110,9 +121,7 @@ export class SmallDisk {
   /** Unmounts, repairs and mounts the disk. For ext4 only. */
   async repair(): Promise<void> {
     await this.unmount()
-    // The hosts of other suites have copies of all mounts. These keep the failed file system of the former image alive.
-    copyFileSync(this.#image!, `${this.#image}.copy`)
-    renameSync(`${this.#image}.copy`, this.#image!)
+    await this.#renewImage()
     // The exit code says what was repaired.
     await execa('e2fsck', ['-f', '-y', this.#image!], { reject: false })
     await this.mount()
@@ -141,8 +150,10 @@ export async function mountDisk({ kind, folder, sizeMiB }: DiskOptions): Promise
     mounted.add(target)
     return new SmallDisk(target, undefined)
   }
-  await execa('mkfs.ext4', ['-q', '-m', '0', '-E', 'lazy_itable_init=0', image])
-  const disk = new SmallDisk(target, image)
+  if (kind === 'xfs') await execa('mkfs.xfs', ['-q', image])
+  else await execa('mkfs.ext4', ['-q', '-m', '0', '-E', 'lazy_itable_init=0', image])
+  // XFS would refuse a copy of an image that is still mounted somewhere.
+  const disk = new SmallDisk(target, image, kind === 'xfs' ? 'loop,nouuid' : 'loop')
   await disk.mount()
   return disk
 }

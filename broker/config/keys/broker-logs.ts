@@ -90,23 +90,23 @@ export const LOG_KEYS = {
   },
   'log.flush.interval.messages': {
     type: 'long',
-    default: LONG_MAX,
+    default: 1,
     min: 1,
     dynamic: 'cluster',
-    doc: 'The broker flushes a partition to disk when the partition has this many unflushed records. With 1, it acknowledges only records that are on disk. Partitions share their syncs.',
+    doc: 'The broker syncs a partition when it has this many unsynced records. With 1, it acknowledges only records that are on disk. With more, a power cut of all machines can lose acknowledged records. 9223372036854775807 turns the sync off.',
   },
   'log.flush.interval.ms': {
     type: 'long',
     default: null,
     min: 0,
     dynamic: 'cluster',
-    doc: 'The broker flushes a partition to disk when its oldest unflushed record reaches this age, in milliseconds. By default, the broker relies on replication instead.',
+    doc: 'The broker syncs a partition when its oldest unsynced record reaches this age, in milliseconds. It matters only if log.flush.interval.messages is above 1.',
   },
   'log.flush.scheduler.interval.ms': {
     type: 'long',
     default: LONG_MAX,
     min: 1,
-    doc: 'Age of unflushed records at which the broker flushes a partition if log.flush.interval.ms is not set, in milliseconds.',
+    doc: 'The default of log.flush.interval.ms.',
   },
   'log.flush.offset.checkpoint.interval.ms': {
     type: 'int',

@@ -186,7 +186,8 @@ export class EmbeddedDatabase {
   }
 
   #prepareFile(): void {
-    this.#database.exec(`PRAGMA journal_mode = WAL; ${COMMITS_SYNCED}`)
+    // Without fullfsync, a sync on macOS leaves the data in the drive's cache.
+    this.#database.exec(`PRAGMA fullfsync = ON; PRAGMA journal_mode = WAL; ${COMMITS_SYNCED}`)
     this.#transaction('IMMEDIATE', () => {
       const version = this.#pragma('user_version')
       const application = this.#pragma('application_id')

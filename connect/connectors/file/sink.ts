@@ -1,6 +1,8 @@
 /** The value of each record becomes a line of a file. */
-import { open } from 'node:fs/promises'
+import { open, realpath } from 'node:fs/promises'
+import path from 'node:path'
 
+import { syncFolder } from '../../../common/runtime/sync-folder.ts'
 import { valueText } from '../../convert/value-text.ts'
 import { defineSink } from '../../plugin/plugins.ts'
 import { setting } from '../../plugin/settings.ts'
@@ -48,7 +50,10 @@ async function append(file: string, bytes: Buffer, isAlone: boolean): Promise<vo
     before = await handle.stat()
     // appendFile would write in pieces, and another task could write between them.
     for (let at = 0; at < bytes.length;) at += (await handle.write(bytes, at)).bytesWritten
-    if (before.isFile()) await handle.datasync()
+    if (!before.isFile()) return
+    await handle.datasync()
+    // The offsets that follow survive a power cut, so the name of a new file must too.
+    if (before.size === 0) await syncFolder(path.dirname(await realpath(file)))
   } catch (cause) {
     if (isAlone && before?.isFile()) await handle?.truncate(before.size).catch(() => {})
     throw new Error(`${file} cannot be written: ${(cause as Error).message}. The records stay in Kafka.`, {

@@ -129,7 +129,7 @@ export function safeCluster(
       ...(mode === 'none' ? [] : authorityRemarks(site, backup)),
       ...(backup.snapshot && !brokerSettings
         ? [
-            "an earlier release has written the backup, without the brokers' settings. Check retention, log.flush.interval.messages and min.insync.replicas",
+            "an earlier release has written the backup, without the brokers' settings. Check retention and min.insync.replicas",
           ]
         : []),
       ...(defaults.length === 0

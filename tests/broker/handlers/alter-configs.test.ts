@@ -57,7 +57,7 @@ describe('AlterConfigs', () => {
     ['log.cleanup.policy', 'compact', true],
     ['log.cleanup.policy', 'compact,delete', false],
     ['min.insync.replicas', '3', true],
-    ['log.flush.interval.messages', '1', true],
+    ['log.flush.interval.messages', '5000', false],
     ['unclean.leader.election.enable', 'true', false],
   ])('keeps %s=%s of the brokers only if that protects records: %s', async (key, value, isKept) => {
     expect(await alter(BROKER, '', { [key]: value })).toBe('NONE')

@@ -85,7 +85,7 @@ describe('DescribeConfigs', () => {
       configSource: 5,
       configType: 7,
     })
-    expect((await entry(TOPIC, 'configured', 'flush.messages')).value).toBe('9223372036854775807')
+    expect((await entry(TOPIC, 'configured', 'flush.ms')).value).toBe('9223372036854775807')
   })
 
   test('a broker setting has its value, its source and whether it is read-only', async () => {

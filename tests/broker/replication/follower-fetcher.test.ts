@@ -19,7 +19,7 @@ import {
   TOPIC_ID,
 } from '../../support/replication-scene.ts'
 import { systemError } from '../../support/faulty-files.ts'
-import { storageConfig } from '../../support/log-scene.ts'
+import { NO_SYNC, storageConfig } from '../../support/log-scene.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
 interface Asked {
@@ -192,10 +192,11 @@ test('with flush.messages=1, does not confirm records whose sync has failed', as
   expect(partitionsIn(await next(Fetch))).toMatchObject([{ fetchOffset: 3 }])
 })
 
-describe('a replica that a reassignment adds', () => {
-  beforeEach(() =>
-    scene.decide({ leader: 2, replicas: [1, 2], addingReplicas: [1], removingReplicas: [2], isr: [2] }),
-  )
+describe('a replica without the sync that a reassignment adds', () => {
+  beforeEach(async () => {
+    await scene.decide({ leader: 2, replicas: [1, 2], addingReplicas: [1], removingReplicas: [2], isr: [2] })
+    scene.partition.log.updateConfig(storageConfig.topic(new Map([NO_SYNC])))
+  })
 
   /** Waits for a fetch from `fetchOffset`. Returns it, and how far the log was on disk when the fetcher sent it. */
   async function fetchFrom(fetchOffset: number): Promise<[Asked, number]> {

@@ -2,6 +2,7 @@ import { StoreUnavailableError } from '../../../broker/metadata/store.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { AppendInfo } from '../../../broker/storage/log/partition-log.ts'
 import { FaultyFiles } from '../../support/faulty-files.ts'
+import { NO_SYNC } from '../../support/log-scene.ts'
 import {
   batchOf,
   LAG_MAX_MS,
@@ -15,6 +16,8 @@ let scene: ReplicationScene
 
 afterEach(() => scene.close())
 
+/** For tests that expect an outcome within a few turns of the event loop. A real sync takes any number of them. */
+const FROM_MEMORY = Object.fromEntries([NO_SYNC])
 const all = { acks: -1, timeoutMs: 1000 } as const
 const one = { acks: 1, timeoutMs: 1000 } as const
 const consumer = { lastFetchedEpoch: -1, maxBytes: 1000, minOneBatch: true, replica: undefined } as const
@@ -89,7 +92,7 @@ describe('a leader with flush.messages=1', () => {
 
 describe('a leader', () => {
   beforeEach(async () => {
-    scene = await openScene({ 'min.insync.replicas': '2' })
+    scene = await openScene({ ...FROM_MEMORY, 'min.insync.replicas': '2' })
     await scene.decide()
   })
 
@@ -334,7 +337,7 @@ describe('a leader', () => {
 
 describe('the in-sync replicas of a leader', () => {
   beforeEach(async () => {
-    scene = await openScene({ 'min.insync.replicas': '1' })
+    scene = await openScene({ ...FROM_MEMORY, 'min.insync.replicas': '1' })
     await scene.decide()
   })
 
@@ -450,7 +453,7 @@ describe('the in-sync replicas of a leader', () => {
 
 describe('a leader during a reassignment', () => {
   beforeEach(async () => {
-    scene = await openScene({ 'min.insync.replicas': '2' })
+    scene = await openScene({ ...FROM_MEMORY, 'min.insync.replicas': '2' })
     await scene.decide({ replicas: [1], isr: [1] })
   })
 

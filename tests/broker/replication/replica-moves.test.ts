@@ -3,7 +3,7 @@ import { ReplicaMoves } from '../../../broker/replication/replica-moves.ts'
 import { replicationThrottles } from '../../../broker/replication/replication-throttle.ts'
 import { silentLogger } from '../../../common/runtime/logger.ts'
 import { FaultyFiles } from '../../support/faulty-files.ts'
-import { openLogs, storageConfig, TOPIC_ID } from '../../support/log-scene.ts'
+import { NO_SYNC, openLogs, storageConfig, TOPIC_ID } from '../../support/log-scene.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 import { batchOf, LAG_MAX_MS, TestQuorum } from '../../support/replication-scene.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
@@ -18,7 +18,8 @@ test('a move copies what is left while a truncation of its log waits for the dis
   const [from, to] = [newPath('from'), newPath('to')]
   const files = new FaultyFiles()
   const logs = await openLogs(from, files, { dirs: [from, to] })
-  const topicConfig = storageConfig.topic(new Map())
+  // With copies in the journal, the truncation would wait for the disk before it cuts.
+  const topicConfig = storageConfig.topic(new Map([NO_SYNC]))
   const log = await logs.create('events', 0, TOPIC_ID, topicConfig)
   for (const baseOffset of [0, 1, 2]) await log.appendAsFollower(batchOf(1, { baseOffset, leaderEpoch: 1 }))
   const clock = new ManualClock()

@@ -2,7 +2,15 @@
 import { cpSync, existsSync, readdirSync, readFileSync, truncateSync } from 'node:fs'
 import path from 'node:path'
 import { splitBatches } from '../../../common/protocol/record-batch.ts'
-import { clientBatch, openLogs, smallSegments, TOPIC_ID, valuesOf } from '../../support/log-scene.ts'
+import {
+  clientBatch,
+  NO_SYNC,
+  openLogs,
+  smallSegments,
+  storageConfig,
+  TOPIC_ID,
+  valuesOf,
+} from '../../support/log-scene.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 
 const newPath = tempFolder()
@@ -10,7 +18,8 @@ const newPath = tempFolder()
 test('renames the segments after a truncated one to .lost', async () => {
   const original = newPath('logs')
   const logs = await openLogs(original)
-  const log = await logs.create('events', 0, TOPIC_ID, smallSegments)
+  const config = storageConfig.topic(new Map([...smallSegments.overrides, NO_SYNC]))
+  const log = await logs.create('events', 0, TOPIC_ID, config)
   for (let value = 0; value < 30; value += 1) await log.appendAsLeader(clientBatch([`value ${value}`]), 0)
   // This is a copy as after a power loss: without a clean stop, and without a known flush.
   const crashed = newPath('crashed')

@@ -5,7 +5,14 @@ import { loadConfig } from '../../../broker/config/config.ts'
 import type { LogManager } from '../../../broker/storage/directories/log-manager.ts'
 import type { PartitionLog } from '../../../broker/storage/log/partition-log.ts'
 import { CrashingFiles } from '../../support/crashing-files.ts'
-import { clientBatch, openLogs, smallSegments, storageConfig, TOPIC_ID } from '../../support/log-scene.ts'
+import {
+  clientBatch,
+  NO_SYNC,
+  openLogs,
+  smallSegments,
+  storageConfig,
+  TOPIC_ID,
+} from '../../support/log-scene.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 import { producerBatch } from '../../support/transactions.ts'
 import { waitUntil } from '../../support/wait-until.ts'
@@ -46,7 +53,7 @@ test('flush.messages also applies to followers, so that the leader counts only f
 })
 
 test('flushes records when they are flush.ms old', async () => {
-  log.updateConfig(storageConfig.topic(new Map([['flush.ms', '1000']])))
+  log.updateConfig(storageConfig.topic(new Map([NO_SYNC, ['flush.ms', '1000']])))
   for (const end of [1, 2]) {
     await log.appendAsLeader(clientBatch(['a']), 1)
     clock.advance(999)

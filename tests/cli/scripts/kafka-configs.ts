@@ -4,8 +4,11 @@ const describe = 'kafka-configs --bootstrap-server $BOOTSTRAP --describe'
 const alter = 'kafka-configs --bootstrap-server $BOOTSTRAP --alter'
 
 export const script: Script = {
-  // Kafka's tool has met the default of a day.
-  normalise: (text) => text.replaceAll('delete.retention.ms=604800000', 'delete.retention.ms=86400000'),
+  // Kafka's tool has met Kafka's defaults.
+  normalise: (text) =>
+    text
+      .replaceAll('delete.retention.ms=604800000', 'delete.retention.ms=86400000')
+      .replaceAll(/(flush(\.interval)?\.messages)=1\b/g, '$1=9223372036854775807'),
   files: { 'topic.properties': 'segment.ms = 600000\r\ncleanup.policy=compact\r\n' },
   cases: [
     {

@@ -54,7 +54,7 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
 
   'a synced topic with a key': {
     keys: {
-      [`topics/${TOPIC}`]: { partitions: 1, settings: { 'encryption.key': 'main', 'flush.messages': 1 } },
+      [`topics/${TOPIC}`]: { partitions: 1, settings: { 'encryption.key': 'main' } },
     },
     async check({ trial }) {
       const readable = `grep -hc 'record [0-9]' ${LOG_FOLDER}/${TOPIC}-0/*.log | sort -u`

@@ -138,7 +138,7 @@ export async function describeJourney(
     }
 
     async function changeSettings(): Promise<void> {
-      await world.operator.run('set log.retention.hours=720 log.flush.interval.messages=1')
+      await world.operator.run('set log.retention.hours=720')
       await connectAnew()
       const { admin } = clients
       await admin.createTopic('archive')

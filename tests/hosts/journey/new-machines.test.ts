@@ -9,7 +9,7 @@ await describeJourney((journey) => {
   const { world, stage, releaseInUse, stopWriting, changeSettings, rollBack } = journey
   let formerRelease: string
 
-  stage('set gives it a longer retention and synced acknowledgements', changeSettings)
+  stage('set gives it a longer retention', changeSettings)
 
   stage('replace-node fills an untouched machine', async () => {
     await world.replaceMachines(3)

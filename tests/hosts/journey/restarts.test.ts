@@ -16,7 +16,7 @@ test('each service of a node takes part', () => {
 await describeJourney(({ world, stage, onAll, changeSettings }) => {
   const livesOf = (unit: string): Promise<string[]> => onAll(`systemctl show -P InvocationID ${unit}`)
 
-  stage('set gives it a longer retention and synced acknowledgements', changeSettings)
+  stage('set gives it a longer retention', changeSettings)
 
   stage('restart --unit restarts each service, and no broker', async () => {
     const brokers = await livesOf('broker')

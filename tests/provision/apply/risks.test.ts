@@ -42,8 +42,8 @@ test('a shorter retention is marked with its topics, by whichever key it comes',
 })
 
 test('the end of durable acknowledgements is marked', async () => {
-  const trial = await withTopics({ settings: { 'log.flush.interval.messages': '1' } })
-  expect(await marks(trial, {})).toEqual([
+  const trial = await withTopics()
+  expect(await marks(trial, { settings: { 'log.flush.interval.messages': '9223372036854775807' } })).toEqual([
     'MAY LOSE RECORDS: flush.messages: 1 → no limit, for topics clicks, orders',
   ])
 })
@@ -95,7 +95,7 @@ test('an older release is marked', async () => {
 })
 
 test('a setting that an older release will ignore is marked', async () => {
-  const settings = { 'log.flush.interval.messages': '1' }
+  const settings = { 'min.insync.replicas': '3' }
   const trial = await withTopics({ settings })
   const hosts = trial
     .hosts({ settings })
@@ -157,8 +157,6 @@ test.each([
 })
 
 test.each([
-  ['log.flush.interval.ms', '100'],
-  ['log.flush.interval.messages', '2'],
   ['delete.topic.enable', 'false'],
   ['sasl.oauthbearer.sub.claim.name', 'email'],
 ])('the end of %s=%s is marked', (key, value) => {
@@ -167,3 +165,16 @@ test.each([
     weakenings({ broker: new Map([[key, value]]), topics }, { broker: new Map(), topics }),
   ).toMatchObject([{ before: value }])
 })
+
+test.each([
+  ['1', []],
+  ['5000', [{ key: 'flush.ms', before: '100' }]],
+])(
+  'with log.flush.interval.messages=%s, the end of log.flush.interval.ms has the marks %j',
+  (count, found) => {
+    const topics = new Map()
+    const broker = new Map([['log.flush.interval.messages', count]])
+    const timed = new Map([...broker, ['log.flush.interval.ms', '100']])
+    expect(weakenings({ broker: timed, topics }, { broker, topics })).toMatchObject(found)
+  },
+)

@@ -9,7 +9,7 @@ import { previewOf, previewText } from '../../../provision/apply/rollback.ts'
 import type { ClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
 import { BROKER_UNIT } from '../../../provision/commands/host-layout.ts'
 import { PRINT_KEYS } from '../../../provision/commands/on-host.ts'
-import { ignoredKeys, keysIn } from '../../../provision/steps/kept-settings.ts'
+import { ignoredKeys, keysIn, saferDefaults } from '../../../provision/steps/kept-settings.ts'
 import { deathsAmong } from '../../support/deaths.ts'
 import { LAST_RELEASE, unpackFormerRelease } from '../../support/former-release.ts'
 import { threeOfFour } from '../../support/growing-cluster.ts'
@@ -21,6 +21,7 @@ const SAFER = {
   retentionHours: '720',
   settings: { 'log.flush.interval.messages': '1', 'num.partitions': '7' },
 }
+const SYNC = 'log.flush.interval.messages'
 const NO_CHANGE = { changes: [], deeds: [] }
 
 const running = (trial: ProvisioningTrial, key: string): unknown[] =>
@@ -91,13 +92,29 @@ test('a rollback to a release before the last one is refused, and changes nothin
 })
 
 test('a release that would ignore a safer setting is refused', async () => {
-  const trial = await upgraded('log.flush.interval.messages')
+  const trial = await upgraded('log.retention.hours')
   const before = trial.state()
   await expect(trial.rollBack()).rejects.toThrow(
-    'MAY LOSE RECORDS: flush.messages: 1 → no limit, for topic orders',
+    'DELETES RECORDS: retention.ms: 2592000000 (30 days) → 604800000 (7 days), for topic orders',
   )
   expect(trial.state()).toEqual(before)
 })
+
+test.each([
+  [{}, '1'],
+  [{ [SYNC]: '5000' }, '5000'],
+])(
+  'with the settings %j, a release without the sync by default gets the value %s',
+  async (settings, value) => {
+    const trial = await provisioned()
+    trial.fate.keys.set('r1', { ...BROKER_KEYS, [SYNC]: { ...BROKER_KEYS[SYNC], default: 2 ** 63 } })
+    await trial.apply({ releaseId: 'r2', settings })
+    const result = await trial.rollBack()
+    expect(running(trial, SYNC)).toEqual([value, value, value])
+    expect(result.settings).toEqual([])
+    expect(result.remarks.join().includes(`server.properties gets ${SYNC}=1`)).toBe(value === '1')
+  },
+)
 
 test('a value with which the release would not start goes back, and is named', async () => {
   const trial = await upgraded()
@@ -149,5 +166,6 @@ test.each([LAST_RELEASE, 'of today'])('the release %s says which settings it kno
   })
   const keys = ['log.retention.hours', 'log.flush.interval.messages', 'log.local.retention.ms', 'super.users']
   expect(known).toBeDefined()
+  expect(saferDefaults(known).get(SYNC)).toBe(release === '0.6.0' ? '1' : undefined)
   expect(ignoredKeys(known, new Map(keys.map((key) => [key, '1'])))).toEqual([])
 })

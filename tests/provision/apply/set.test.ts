@@ -264,9 +264,9 @@ test('set marks a shorter retention, and says when another key overrides the new
 })
 
 test('set marks the removal of a value that only the quorum has', async () => {
-  trial.fate.overrides.set('log.flush.interval.messages', '1')
-  expect(await set('log.flush.interval.messages=')).toMatchObject({
-    settings: [{ before: '1', after: null }],
-    risks: [{ kind: 'may-lose-records' }],
+  trial.fate.overrides.set('log.retention.ms', '-1')
+  expect(await set('log.retention.ms=')).toMatchObject({
+    settings: [{ before: '-1', after: null }],
+    risks: [{ kind: 'deletes-records' }],
   })
 })

@@ -1,5 +1,12 @@
 import { CrashingFiles } from '../../../support/crashing-files.ts'
-import { clientBatch, openLogs, storageConfig, TOPIC_ID, valuesOf } from '../../../support/log-scene.ts'
+import {
+  clientBatch,
+  NO_SYNC,
+  openLogs,
+  storageConfig,
+  TOPIC_ID,
+  valuesOf,
+} from '../../../support/log-scene.ts'
 
 const NEW_TOPIC_ID = 'ZbcdefghijklmnopqrstuQ'
 const topicConfig = storageConfig.topic(new Map())
@@ -38,7 +45,7 @@ describe('a log that ends before its high watermark', () => {
     const files = new CrashingFiles()
     const logs = await openLogs('/logs', files, { bootId: 'first' })
     await logs.confirmComplete(1)
-    const log = await logs.create('t', 0, TOPIC_ID, topicConfig)
+    const log = await logs.create('t', 0, TOPIC_ID, storageConfig.topic(new Map([NO_SYNC])))
     await log.appendAsLeader(clientBatch(['flushed']), 0)
     await log.flush()
     await log.appendAsLeader(clientBatch(['b', 'c']), 0)

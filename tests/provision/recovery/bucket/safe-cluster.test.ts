@@ -20,7 +20,7 @@ import { waitUntil } from '../../../support/wait-until.ts'
 
 const DAY_MS = 86_400_000
 const YES = { acceptLoss: true, takeOver: true, confirm: async () => {} }
-const KEPT = { 'retention.ms': String(30 * DAY_MS), 'flush.messages': '1' }
+const KEPT = { 'retention.ms': String(30 * DAY_MS) }
 const newPath = tempFolder()
 const bucket = new MemoryBucket()
 let fresh: RestoreScene
@@ -43,7 +43,6 @@ beforeAll(async () => {
     new RestoreScene(newPath('cluster'), bucket, publicKey, [1], settings)
   const old = await scene({
     'log.retention.hours': '720',
-    'log.flush.interval.messages': '1',
     'delegation.token.secret.key': 'hidden',
   }).start()
   for (const topic of ['orders', 'deleted']) await withOldRecord(old, topic)
@@ -107,6 +106,11 @@ test('the manifests alone have the settings, and no object has a secret setting'
 test('brokers with the same settings give the topics none', () => {
   const found = planned(backup, { settings: [mapOf(backup.snapshot!.brokerSettings!)] })
   expect([found.configs, found.keptSettings, found.risks, found.remarks]).toEqual([{}, [], [], []])
+})
+
+test('a backup that names no sync gets it, also from brokers that have turned it off', () => {
+  const lazy = mapOf({ 'log.flush.interval.messages': '9223372036854775807' })
+  expect(planned(backup, { settings: [lazy] }).configs).toEqual({ ...KEPT, 'flush.messages': '1' })
 })
 
 test('with consent the new settings count, and the report names what they delete', () => {
