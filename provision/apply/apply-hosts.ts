@@ -36,6 +36,8 @@ import { plannedMode, processesOf } from '../plan/plan.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 import { wantedCompanions } from '../steps/companions/list.ts'
 import { unreachableIssuers } from '../steps/oauth-keys.ts'
+import { syncLines, type DiskSync } from '../plan/disk-sync.ts'
+import { diskSyncsOf, knownSyncs } from '../steps/disk-syncs.ts'
 import { withTopicsFirst } from './topics-first.ts'
 
 export interface ProvisionHostsResult {
@@ -54,6 +56,7 @@ export interface ProvisionHostsResult {
   readonly changes: readonly Difference[]
   /** The changes among them that `plan` marks. */
   readonly risks: readonly Risk[]
+  readonly diskSyncs: readonly DiskSync[]
   readonly started: readonly UnitOnNode[]
   readonly restarted: readonly UnitOnNode[]
   /** Users, topics and secrets that differ from cluster.yaml, and are left to the operator. */
@@ -103,6 +106,8 @@ export interface HostsPlan {
   readonly undone?: readonly Undone[]
   /** The last run that has changed the cluster. */
   readonly lastRun?: AppliedRun | null
+  /** Of the data disks that are mounted. */
+  readonly diskSyncs?: readonly DiskSync[]
   readonly remarks: readonly string[]
 }
 
@@ -155,6 +160,7 @@ export async function provisionHosts(
         ...brokersOf(hosts, look, [bootstrap, ...Object.values(others)].flat()),
         changes,
         risks,
+        diskSyncs: [...knownSyncs(hosts), ...(await syncsOfNewDisks(hosts, options))],
         ...sorted(deeds),
         ...users,
         remarks: [
@@ -210,6 +216,7 @@ export async function planHosts(
       risks: risksOf(hosts, look, file, releases.back),
       undone: [...undone, ...releases.undone],
       lastRun: run.record.runs.at(-1) ?? null,
+      diskSyncs: knownSyncs(hosts),
       remarks: [...look.remarks, ...unencrypted(hosts, target), ...roomForMore(hosts[0]!)],
     }
   })
@@ -257,6 +264,18 @@ export async function restartHosts(
 /** A mistake in a companion's files shows even if no host can be reached. */
 async function checkClientOptions(target: HostsTarget): Promise<void> {
   await wantedCompanions(target, (settingsOf(target).security ?? 'none') !== 'none')
+}
+
+/** Preflight could not measure the disks that this run has mounted. */
+async function syncsOfNewDisks(
+  hosts: readonly ReleasedHost[],
+  { progress }: HostsOptions,
+): Promise<DiskSync[]> {
+  const measured = await Promise.all(
+    hosts.flatMap((host) => (host.diskSyncs ? diskSyncsOf(host, host.diskSyncs) : [])),
+  )
+  for (const line of syncLines(measured.flat())) progress.line(line)
+  return measured.flat()
 }
 
 function brokersOf(

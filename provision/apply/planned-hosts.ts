@@ -8,6 +8,8 @@ import { clusterSettings, settingsOf, type HostsTarget } from '../hosts/fleet.ts
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
 import { usedBy } from '../steps/kept-host.ts'
 import { isLost, namedRelease, type ChosenRelease } from '../steps/named-release.ts'
+import { syncLines, waitsForDisk, type DiskSync } from '../plan/disk-sync.ts'
+import { diskSyncsOf } from '../steps/disk-syncs.ts'
 import { planNode, type ClusterSettings } from '../plan/plan.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -93,9 +95,10 @@ export async function plannedHosts(
   const forListeners = security && (await certificatesForListeners(nodes, target, security))
   const companions = await wantedCompanions(target, security !== undefined)
   const masterKeys = await wantedMasterKeys(nodes, file, (line) => progress.line(line))
-  const { architectures, processes, automatic } = await progress.step('preflight', (result) =>
+  const { architectures, processes, automatic, diskSyncs } = await progress.step('preflight', (result) =>
     preflight(nodes, file, security, progress, result),
   )
+  for (const line of syncLines(diskSyncs ?? [])) progress.line(line)
   const chosen = await progress.step('release', (result) =>
     choose(architectures, file, options, verb, result),
   )
@@ -109,6 +112,7 @@ export async function plannedHosts(
         ...node,
         ...forListeners,
         ...automatic,
+        diskSyncs: diskSyncs?.filter((disk) => disk.node === node.inventory.id),
         masterKeys,
         bucket,
         companions,
@@ -153,6 +157,7 @@ async function certificatesForListeners(
 interface Fit extends WantedProcesses {
   readonly architectures: ReadonlyMap<Node, Architecture>
   readonly automatic: Pick<ReleasedHost, 'automaticProcesses'>
+  readonly diskSyncs: readonly DiskSync[] | undefined
 }
 
 async function preflight(
@@ -203,6 +208,9 @@ async function preflight(
     ...brokers,
     automatic: file.broker.processes === 'auto' ? { automaticProcesses: automaticOn(surveys, file) } : {},
     architectures: new Map(surveyed.map(([node, facts]) => [node, architectureOf(facts)])),
+    diskSyncs: waitsForDisk(new Map(Object.entries(file.broker.settings)))
+      ? (await Promise.all(nodes.map((node) => diskSyncsOf(node)))).flat()
+      : undefined,
   }
 }
 

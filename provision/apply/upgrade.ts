@@ -21,11 +21,12 @@ import { refreshCompanions } from './companions.ts'
 import { awaitConnectors, runningConnectors } from './connectors-run.ts'
 import { BROKER_UNIT, CONFIG_FILES } from '../commands/host-layout.ts'
 import { settingsWithoutTrust, type HostsOptions } from './planned-hosts.ts'
+import { knownSyncs } from '../steps/disk-syncs.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { below, whileRecorded } from './recorded-run.ts'
 import { whileNamed } from './release-meant.ts'
 import type { RollOptions } from './roll.ts'
-import { differingKeys } from '../plan/settings-in-effect.ts'
+import { defaultText, differingKeys } from '../plan/settings-in-effect.ts'
 import { KIT_BEFORE, TOO_OLD_PAGE, UPGRADE_WITH_STOP } from '../release/versions.ts'
 import { returnLeaderships } from './start-and-stop.ts'
 import type { ServiceChange, ServiceStart, ReleasedHost } from '../steps/services.ts'
@@ -48,7 +49,7 @@ export interface UpgradeResult {
 export function upgradeHosts(
   target: HostsTarget,
   options: ChangingOptions,
-): Promise<UpgradeResult & UpgradeNotes> {
+): Promise<UpgradeResult & UpgradeNotes & Pick<ReleasedHost, 'diskSyncs'>> {
   return withHosts(target, { ...options, takesOldNodes: true }, (nodes, _away, old) =>
     whileRecorded(nodes, target, options, 'upgrade', async (run, roll) => {
       const notes = await readUpgradeNotes(nodes, old, options.root)
@@ -69,7 +70,7 @@ export function upgradeHosts(
       if (look.stopsAll) await returnLeaderships(hosts, roll)
       const changes = [...upgraded.changes, ...ofCompanions]
       if (changes.length > 0) await awaitConnectors(nodes, connectors, roll)
-      return { ...notes, ...upgraded, changes }
+      return { ...notes, ...upgraded, changes, diskSyncs: knownSyncs(hosts) }
     }),
   )
 }
@@ -124,8 +125,14 @@ async function editsOf(nodes: readonly Node[], target: HostsTarget): Promise<rea
     nodes.map(async (node) => {
       const planned = await propertiesByRelease(node, settings)
       if (planned === undefined) return []
-      const { serverProperties } = await textsOn(node)
-      const keys = differingKeys(parseProperties(serverProperties), parseProperties(planned))
+      const [present, wanted] = [
+        parseProperties((await textsOn(node)).serverProperties),
+        parseProperties(planned),
+      ]
+      // A rollback writes today's safer defaults into the file. The upgrade removes such a line, and its value stays.
+      const keys = differingKeys(present, wanted).filter(
+        (key) => wanted.has(key) || present.get(key) !== defaultText(key),
+      )
       return keys.length === 0 ? [] : [`  ${node.host.name}: ${keys.join(', ')}`]
     }),
   )

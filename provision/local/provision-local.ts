@@ -27,6 +27,8 @@ import {
   writing,
 } from './local-cluster.ts'
 import type { LocalBroker, LocalBucket } from './local-cluster.ts'
+import { diskSyncsHere } from './disk-sync-local.ts'
+import { syncLines, type DiskSync } from '../plan/disk-sync.ts'
 import { preflight } from './preflight.ts'
 import { stopAll } from './stop-local.ts'
 import type { UsersResult } from './users-local.ts'
@@ -68,6 +70,8 @@ export interface ProvisionLocalResult extends UsersResult {
   /** What this run did, in words. Empty if there was nothing to do. */
   readonly changes: readonly string[]
   readonly brokers: readonly { readonly id: number; readonly port: number; readonly pid: number }[]
+  /** Measured only before brokers start. */
+  readonly diskSyncs: readonly DiskSync[]
 }
 
 /** Throws ProvisionError. Brokers that did not run before do not run then. */
@@ -75,9 +79,7 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
   return withFolderLock(options.folder, async () => {
     const { existing, cluster } = await wanted(options)
     if (existing !== undefined) await refuseOldBrokers(existing)
-    const { stopped, elsewhere, switches, reason } = await options.progress.step('preflight', (result) =>
-      look(cluster, result),
-    )
+    const { stopped, elsewhere, switches, reason, diskSyncs } = await lookStep(cluster, options.progress)
     const backup = cluster.bucket && (await import('./bucket-local.ts'))
     await backup?.checkBucketHere(existing, cluster, options.progress)
     const changes = existing === undefined ? [`made ${cluster.folder}`] : []
@@ -129,6 +131,7 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
         ...ofCompanions,
       ],
       brokers,
+      diskSyncs,
     }
   })
 }
@@ -151,7 +154,7 @@ function assertPort(cluster: LocalCluster, port: number | undefined): void {
   )
 }
 
-export interface LocalPlan extends Pick<UsersResult, 'remarks'> {
+export interface LocalPlan extends Pick<ProvisionLocalResult, 'remarks' | 'diskSyncs'> {
   readonly cluster: string
   readonly folder: string
   /** What `provisionLocal` would do, in words. Empty if there is nothing to do. */
@@ -161,9 +164,7 @@ export interface LocalPlan extends Pick<UsersResult, 'remarks'> {
 /** Changes nothing and takes no lock. Throws ProvisionError if `provisionLocal` would refuse before it changes anything. */
 export async function planLocal(options: Omit<ProvisionLocalOptions, 'cancel'>): Promise<LocalPlan> {
   const { existing, cluster } = await wanted(options)
-  const { stopped, elsewhere, switches, reason } = await options.progress.step('preflight', (result) =>
-    look(cluster, result),
-  )
+  const { stopped, elsewhere, switches, reason, diskSyncs } = await lookStep(cluster, options.progress)
   const users = cluster.appliesUsersFile
     ? await (await import('./users-local.ts')).planUsers(cluster)
     : undefined
@@ -180,7 +181,7 @@ export async function planLocal(options: Omit<ProvisionLocalOptions, 'cancel'>):
     ...(wantedPage() === 'off' || (await pageOf(cluster)) !== undefined ? [] : ['start the console']),
     ...(await planCompanions(cluster)),
   ]
-  return { cluster: CLUSTER_NAME, folder: cluster.folder, changes, remarks: users?.remarks ?? [] }
+  return { cluster: CLUSTER_NAME, folder: cluster.folder, changes, remarks: users?.remarks ?? [], diskSyncs }
 }
 
 /** Returns the existing cluster, and the cluster as it should be. */
@@ -230,6 +231,13 @@ interface Look {
   readonly reason: string
   /** Security goes on or off. All brokers stop first, because secure and plain brokers cannot reach each other. */
   readonly switches: boolean
+  readonly diskSyncs: readonly DiskSync[]
+}
+
+async function lookStep(cluster: LocalCluster, progress: Progress): Promise<Look> {
+  const found = await progress.step('preflight', (result) => look(cluster, result))
+  for (const line of syncLines(found.diskSyncs)) progress.line(line)
+  return found
 }
 
 async function look(cluster: LocalCluster, result: (text: string) => void): Promise<Look> {
@@ -261,6 +269,7 @@ async function look(cluster: LocalCluster, result: (text: string) => void): Prom
     ...(switches ? { stopped: cluster.brokers, elsewhere: [] } : { stopped, elsewhere }),
     switches,
     reason,
+    diskSyncs: stopped.length === 0 ? [] : await diskSyncsHere(cluster),
   }
 }
 

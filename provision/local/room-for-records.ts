@@ -10,9 +10,11 @@ import type { LocalBroker, LocalCluster } from './local-cluster.ts'
 
 /** Measures the disk of `folder`, which need not exist yet. */
 export function spaceAt(folder: string): Promise<DiskSpace> {
-  let existing = folder
-  while (!existsSync(existing)) existing = path.dirname(existing)
-  return measureSpace(existing)
+  return measureSpace(nearestExisting(folder))
+}
+
+export function nearestExisting(folder: string): string {
+  return existsSync(folder) ? folder : nearestExisting(path.dirname(folder))
 }
 
 /** Returns why `brokers` accept no records, or will accept none once they have written `bytes`. Undefined if there is room. */

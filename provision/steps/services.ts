@@ -20,6 +20,7 @@ import { logFoldersOf } from '../commands/data-disks.ts'
 import { lookAt, parseLook } from '../commands/files.ts'
 import * as commands from '../commands/units.ts'
 import type { UnitState } from '../commands/units.ts'
+import type { DiskSync } from '../plan/disk-sync.ts'
 import { listenAddress } from '../plan/node-addresses.ts'
 import {
   BROKER_UNIT,
@@ -57,6 +58,8 @@ export interface ReleasedHost extends PlannedHost {
   readonly forClients?: string
   /** How many brokers a new cluster would run on each host. Only if cluster.yaml says `auto`. */
   readonly automaticProcesses?: number
+  /** Of the data disks that preflight found mounted. Undefined if the brokers do not wait for their disks. */
+  readonly diskSyncs?: readonly DiskSync[] | undefined
   readonly masterKeys?: readonly KeptKey[]
   readonly bucket?: WantedBucket | undefined
   /** The same for all hosts. */

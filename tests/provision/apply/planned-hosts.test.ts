@@ -2,6 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
+import { BROKER_KEYS } from '../../../broker/config/broker-keys.ts'
 import { readClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
 import { inventoryFromClusterFile } from '../../../provision/cluster-file/inventory.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../../../provision/commands/host-layout.ts'
@@ -37,7 +38,11 @@ beforeEach(async () => {
 })
 
 /** Plans a host that uses the release THEIRS. `release` is the line in cluster.yaml. */
-async function planned(release: string, ofCheckout = false): Promise<ReleasedHost & { lines: string[] }> {
+async function planned(
+  release: string,
+  ofCheckout = false,
+  answers: [RegExp, string][] = [],
+): Promise<ReleasedHost & { lines: string[] }> {
   const file = path.join(checkout.root, 'cluster.yaml')
   const quorum = `quorum: { etcd: { file: ${checkout.etcd} } }`
   await writeFile(
@@ -47,6 +52,7 @@ async function planned(release: string, ofCheckout = false): Promise<ReleasedHos
   const clusterFile = await readClusterFile(file)
   const target = { clusterFile, inventory: inventoryFromClusterFile(clusterFile)! }
   const host = new ScriptedHost([
+    ...answers,
     [/memoryKiB/, FACTS],
     [/^[^\n]*date \+%s%N/, String(Date.now())],
     [/back-to/, `${THEIRS}\n-\n${THEIRS}`],
@@ -77,3 +83,23 @@ test("without a release key, or for an upgrade, hosts get the checkout's release
 test('a new cluster uses the cores of its hosts', async () => {
   expect((await planned('')).plan.settings.get('broker.processes')).toBe('2')
 })
+
+test('a slow disk gets a warning, and the run goes on', async () => {
+  const { diskSyncs, lines } = await planned('', false, [[/measure a sync/, '1000000000 163840']])
+  expect(diskSyncs).toEqual([
+    { node: 1, folder: '/home/kafka/logs', syncMs: 25, acksAllMs: 75, isSlow: true },
+  ])
+  expect(lines).toContainEqual(expect.stringContaining('!! node 1: the disk of /home/kafka/logs is slow'))
+})
+
+test.each([true, false])(
+  'a release without the sync by default keeps it if a rollback has set it: %s',
+  async (isSet) => {
+    const key = 'log.flush.interval.messages'
+    const { host } = await planned(`release: ${THEIRS}\n`, false, [
+      [/BROKER_KEYS/, JSON.stringify({ [key]: { ...BROKER_KEYS[key], default: 2 ** 63 } })],
+      [/server\.properties$/, `listeners=PLAINTEXT://:9092\n${isSet ? `${key}=1` : ''}`],
+    ])
+    expect((host as ScriptedHost).sent.join().includes(`"${key}":"1"`)).toBe(isSet)
+  },
+)

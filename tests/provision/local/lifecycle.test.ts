@@ -77,6 +77,7 @@ describe('a cluster on this machine', () => {
     expect(made.stdout).toMatch(
       /✓ records {5}written and read through brokers 1, 2, 3 \(a topic of replication factor 3\)/,
     )
+    expect(made.stdout).toMatch(/a disk sync takes [\d.]+ ms, so expect acks=all to wait about \d+ ms/)
     expect(made.stdout).toContain(`127.0.0.1:${port},127.0.0.1:${port + 1},127.0.0.1:${port + 2}`)
     const { healthy, brokers } = await status()
     expect(healthy).toBe(true)
