@@ -1,6 +1,7 @@
 /**
  * Simulates a power loss at every change that seeded workloads make to a log, for any number of seeds:
- *   npm run crash -- --seed 1 --runs 100 [--steps 60] [--minutes 10]
+ *   npm run crash -- --seed 16 --runs 100 [--steps 60] [--minutes 10]
+ * From seed 16 on, three of four workloads sync each append, as a broker does by default.
  * Each failure names its seed and change. The exit code is 1 if there was a failure.
  */
 import process from 'node:process'
@@ -19,7 +20,7 @@ const {
   .description(
     'Loses power at every change that a seeded workload makes to a log, and looks at what is left.',
   )
-  .option('--seed <n>', 'first seed; another one each time with --minutes', wholeNumber)
+  .option('--seed <n>', 'first seed: 16 by default, another one each time with --minutes', wholeNumber)
   .option('--runs <n>', 'how many seeds', wholeNumber, 10)
   .option('--minutes <n>', 'as many seeds as fit into this time, in place of --runs', positiveNumber)
   .option('--steps <n>', 'length of each workload', wholeNumber, 60)
@@ -29,7 +30,7 @@ const {
 /** Failures that are shown per seed. Further ones mostly share their cause. */
 const SHOWN = 3
 const endMs = performance.now() + (minutes ?? 0) * 60_000
-const firstSeed = first ?? (minutes === undefined ? 1 : 1 + (Date.now() % 1_000_000))
+const firstSeed = first ?? (minutes === undefined ? 16 : 16 + (Date.now() % 1_000_000))
 let failures = 0
 for (
   let seed = firstSeed;

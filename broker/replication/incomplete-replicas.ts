@@ -1,5 +1,5 @@
 /**
- * Looks after the replicas that lack records because somebody has removed files (docs/design/removed-files.md). They
+ * Looks after the replicas that lack records because files were removed or damaged (docs/design/removed-files.md). They
  * stay in sync, and copy these records from other replicas. The leader gives records up when no replica has them.
  */
 import { Fetch } from '../../common/protocol/apis/fetch.ts'
@@ -235,7 +235,7 @@ export class IncompleteReplicas {
     if (search.report?.state !== report.state || search.report.consumers !== report.consumers)
       this.#options.logger.warn(
         { ...report },
-        'files of this replica were removed. See docs/runbooks/removed-files.md',
+        'files of this replica were removed or damaged. See docs/runbooks/removed-files.md',
       )
     search.report = report
   }
@@ -296,7 +296,7 @@ export class IncompleteReplicas {
         return logger.warn({ ...report }, 'no replica has these offsets, and no checkpoint says why')
       logger.error(
         { ...report },
-        'records are lost: their files were removed from all replicas. See docs/runbooks/removed-files.md',
+        'records are lost: their files were removed or damaged on all replicas. See docs/runbooks/removed-files.md',
       )
       const losses = [{ report, atMs: clock.monotonicMs(), topicId: log.topicId }, ...this.#losses]
       this.#losses = losses

@@ -15,6 +15,7 @@ import {
   fstatSync,
   fsync,
   ftruncateSync,
+  lstatSync,
   mkdirSync,
   openSync,
   read,
@@ -67,6 +68,7 @@ export interface OpenFile {
 
 export interface DirectoryEntry {
   readonly name: string
+  /** True for a link to a directory, too. */
   readonly isDirectory: boolean
 }
 
@@ -85,6 +87,8 @@ export interface Files {
   /** Has another thread load the file's inode, so that `stat` and `open` do not wait for the disk. Never rejects. */
   lookUp?(path: string): Promise<void>
   exists(path: string): boolean
+  /** Whether this is a symbolic link. Files that are only in memory lack this. */
+  isLink?(path: string): boolean
   /** Returns undefined if the file is missing. */
   stat(path: string): FileStat | undefined
   /** Sets the time that `stat` gives, until the next write. Does nothing to a file of another user. */
@@ -205,6 +209,7 @@ export const nodeFiles: Files = {
   readDirect,
   lookUp: (path) => access(path).catch(() => {}),
   exists: existsSync,
+  isLink: (path) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true,
   stat(path) {
     const found = statSync(path, { throwIfNoEntry: false })
     return found && { sizeBytes: found.size, modifiedMs: found.mtimeMs }
@@ -219,7 +224,8 @@ export const nodeFiles: Files = {
   list(directory) {
     return readdirSync(directory, { withFileTypes: true }).map((entry) => ({
       name: entry.name,
-      isDirectory: entry.isDirectory(),
+      isDirectory:
+        entry.isDirectory() || (entry.isSymbolicLink() && existsSync(`${directory}/${entry.name}/.`)),
     }))
   },
   makeDirectory(path) {

@@ -1,19 +1,20 @@
 /**
  * Cuts the power at one change of a seeded workload, and checks what is left. Every flushed record must be
  * there. No record may be there that was never written, or that follows a missing one. Indexes, epochs,
- * producers and transactions must match the batches.
+ * producers and transactions must match the batches. No start may report a loss.
  */
 import assert from 'node:assert/strict'
 import { isDeepStrictEqual } from 'node:util'
 
 import { type BatchView, splitBatches } from '../../common/protocol/record-batch.ts'
 import { decodeRecords } from '../../common/protocol/record-codec.ts'
+import type { LogManagerOptions } from '../../broker/storage/directories/log-manager.ts'
 import type { PartitionLog } from '../../broker/storage/log/partition-log.ts'
 import { type ActiveProducer, ProducerState } from '../../broker/storage/log/producer-state.ts'
 import type { AbortedTransaction } from '../../broker/storage/segment/transaction-index.ts'
 import { CRASH_DIRECTORY, CrashWorkload } from './crash-workload.ts'
 import { CrashingFiles, PowerLostError } from './crashing-files.ts'
-import { clientBatch, openLogs, smallSegments } from './log-scene.ts'
+import { clientBatch, openLogs } from './log-scene.ts'
 import { randomFrom } from './seeded-random.ts'
 
 export interface CrashPoint {
@@ -23,9 +24,9 @@ export interface CrashPoint {
   readonly crashAt: number
 }
 
-/** Every fourth seed from 16 on uses the journal. Tests name crash points of the lower ones. */
+/** Appends are synced, except with every fourth seed, and with those below 16: tests name their crash points. */
 function workloadOf(files: CrashingFiles, seed: number): CrashWorkload {
-  return new CrashWorkload(files, randomFrom(seed), seed >= 16 && seed % 4 === 0)
+  return new CrashWorkload(files, randomFrom(seed), seed >= 16 && seed % 4 !== 3)
 }
 
 /** Counts the changes that the workload makes when nothing fails. */
@@ -44,8 +45,8 @@ export async function checkCrash({ seed, steps, crashAt }: CrashPoint): Promise<
     const random = randomFrom(seed * 1_000_003 + crashAt)
     // The power may fail once more while the log recovers.
     const again = files.afterCrash(random, random() < 0.3 ? Math.floor(random() * 20) : Infinity)
-    const isUp = await openLogs(CRASH_DIRECTORY, again, { clock: workload.clock }).catch(() => undefined)
-    await checkLeft(workload, isUp === undefined ? again.afterCrash(random) : again.afterCrash(random))
+    await openLogs(CRASH_DIRECTORY, again, optionsAfterCrash(workload, 'second')).catch(() => {})
+    await checkLeft(workload, again.afterCrash(random))
   } catch (error) {
     throw new Error(
       `seed ${seed}, ${steps} steps, power lost at change ${crashAt}: ${(error as Error).message}`,
@@ -64,8 +65,15 @@ async function runUntilCrash(workload: CrashWorkload, files: CrashingFiles, step
   }
 }
 
+function optionsAfterCrash(
+  { clock, topicConfig }: CrashWorkload,
+  bootId: string,
+): Partial<LogManagerOptions> {
+  return { clock, overridesOf: () => topicConfig.overrides, bootId }
+}
+
 async function checkLeft(workload: CrashWorkload, files: CrashingFiles): Promise<void> {
-  const options = { clock: workload.clock, overridesOf: () => smallSegments.overrides }
+  const options = optionsAfterCrash(workload, 'third')
   const manager = await openLogs(CRASH_DIRECTORY, files, options)
   const log = manager.get('t', 0)
   if (log === undefined) {
@@ -73,6 +81,8 @@ async function checkLeft(workload: CrashWorkload, files: CrashingFiles): Promise
     await manager.close()
     return
   }
+  assert.deepEqual([log.formerEnd, log.missing.all], [0, []], 'the records that count as lost')
+  if (workload.isConfirmed) assert.equal(manager.syncedSince(), 1, 'since when synced logs are complete')
   log.updateHighWatermark(log.logEndOffset)
   const batches = batchesOf(log)
   checkBatches(workload, log, batches)

@@ -3,13 +3,14 @@
  * removed and replaced segments, checkpoints, restarts. It records what the log must have when it is opened
  * again, even in the middle of a step.
  */
+import type { TopicConfig } from '../../broker/config/topic-config.ts'
 import { BatchView, splitBatches } from '../../common/protocol/record-batch.ts'
 import type { LogManager } from '../../broker/storage/directories/log-manager.ts'
 import type { PartitionLog } from '../../broker/storage/log/partition-log.ts'
 import type { ActiveProducer } from '../../broker/storage/log/producer-state.ts'
 import type { Segment } from '../../broker/storage/segment/segment.ts'
 import type { CrashingFiles } from './crashing-files.ts'
-import { openLogs, smallSegments, TOPIC_ID } from './log-scene.ts'
+import { openLogs, smallSegments, storageConfig, TOPIC_ID } from './log-scene.ts'
 import { ManualClock } from './manual-clock.ts'
 import { marker, producerBatch } from './transactions.ts'
 import { encodeBatch } from '../../common/protocol/record-codec.ts'
@@ -36,8 +37,9 @@ export class CrashWorkload {
   nextLogStart = 0
   readonly #files: CrashingFiles
   readonly #random: () => number
-  /** Whether each append is followed by a sync, as with `flush.messages=1`. */
-  readonly #isDurable: boolean
+  readonly topicConfig: TopicConfig
+  /** Whether the directory has ever vouched for its logs. */
+  isConfirmed = false
   readonly #steps: readonly (readonly [number, Step])[]
   #manager!: LogManager
   #log!: PartitionLog
@@ -46,8 +48,11 @@ export class CrashWorkload {
   #epoch = 1
   #count = 0
 
-  constructor(files: CrashingFiles, random: () => number, isDurable = false) {
-    this.#isDurable = isDurable
+  constructor(files: CrashingFiles, random: () => number, isSynced: boolean) {
+    const flushMessages = String(isSynced ? 1 : Number.MAX_SAFE_INTEGER)
+    this.topicConfig = storageConfig.topic(
+      new Map([...smallSegments.overrides, ['flush.messages', flushMessages]]),
+    )
     this.#files = files
     this.#random = random
     this.#steps = [
@@ -61,6 +66,10 @@ export class CrashWorkload {
       [1, () => this.#checkpoint()],
       [1, () => this.#restart()],
     ]
+  }
+
+  get isSynced(): boolean {
+    return this.topicConfig.get('flush.messages') === 1
   }
 
   #below(bound: number): number {
@@ -84,10 +93,14 @@ export class CrashWorkload {
   async #open(): Promise<void> {
     this.#manager = await openLogs(CRASH_DIRECTORY, this.#files, {
       clock: this.clock,
-      overridesOf: () => smallSegments.overrides,
+      overridesOf: () => this.topicConfig.overrides,
+      bootId: 'first',
     })
+    if (this.isSynced) await this.#manager.confirmComplete(1)
+    this.#files.mustHavePower()
+    this.isConfirmed = this.isSynced
     const found = this.#manager.get('t', 0)
-    this.#log = found ?? (await this.#manager.create('t', 0, TOPIC_ID, smallSegments))
+    this.#log = found ?? (await this.#manager.create('t', 0, TOPIC_ID, this.topicConfig))
     this.#log.updateHighWatermark(this.#log.logEndOffset)
   }
 
@@ -151,8 +164,7 @@ export class CrashWorkload {
     const batch = new BatchView(records)
     if (batch.leaderEpoch === this.#epoch) this.batches.push(batch)
     await appended
-    if (!this.#isDurable) return
-    await log.sync()
+    if (!this.isSynced) return
     this.flushedEnd = Math.max(this.flushedEnd, batch.lastOffset + 1)
   }
 
@@ -231,6 +243,10 @@ export class CrashWorkload {
 
   /** Does what the broker's timers do: it writes checkpoints, and removes the files of removed segments. */
   async #checkpoint(): Promise<void> {
+    if (this.isSynced) {
+      this.#log.updateHighWatermark(this.#log.logEndOffset)
+      await this.#manager.checkpointHighWatermarks()
+    }
     this.clock.advance(60_000)
     await this.#log.flush()
     this.flushedEnd = this.#log.logEndOffset

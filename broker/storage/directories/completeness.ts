@@ -30,6 +30,8 @@ export class Completeness {
   readonly failed: readonly string[]
   #since: number | undefined
   #syncedSince: number | undefined
+  /** Whether a power cut could bring a file back. */
+  #hadFile: boolean
   readonly #files: Files
   readonly #directory: string
   readonly #path: string
@@ -48,6 +50,7 @@ export class Completeness {
     this.#path = `${o.directory}/${COMPLETE_SINCE}`
     this.#bootId = o.bootId
     const last = parse(o.files.readFile(this.#path))
+    this.#hadFile = last !== undefined
     const isKept = o.stoppedCleanly || (o.bootId !== undefined && last?.bootId === o.bootId)
     this.#since = isKept ? last?.revision : undefined
     this.#syncedSince = last?.synced ?? this.#since
@@ -101,7 +104,7 @@ export class Completeness {
 
   /** Makes durable what was forgotten. Otherwise a clean stop or a power cut could make the old file valid again. */
   async save(failed: readonly string[]): Promise<void> {
-    if (this.#since !== undefined) return
+    if (this.#since !== undefined || !this.#hadFile) return
     try {
       if (this.#syncedSince !== undefined) return await this.#write(failed)
     } catch (error) {
@@ -112,6 +115,7 @@ export class Completeness {
   }
 
   async #write(failed: readonly string[]): Promise<void> {
+    this.#hadFile = true
     const more = { ...(failed.length > 0 && { failed }), checkpointed: true, synced: this.#syncedSince }
     await replaceFile(this.#files, this.#path, encodeCompleteSince(this.#bootId ?? '', this.#since, more))
     // It was forgotten during the write.

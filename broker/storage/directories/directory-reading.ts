@@ -6,7 +6,7 @@
 import { readOffsets } from '../checkpoint-file.ts'
 import { disuseOf, parsePartitionDirectory, type TopicPartition } from '../file-names.ts'
 import type { Files } from '../files.ts'
-import { journalKey, readJournal } from '../log/journal-file.ts'
+import { journaledEnd, journalKey, readJournal } from '../log/journal-file.ts'
 import {
   CLEAN_SHUTDOWN,
   COMPACTION_ENDS,
@@ -15,6 +15,7 @@ import {
   START_OFFSETS,
 } from './log-directory.ts'
 import { type LogEnd, readLogEnd } from './log-end.ts'
+import { mustBeWhole } from './missing-parts.ts'
 import { CorruptPartitionMetadataError, readPartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
 import { CANARY_TOPIC } from '../../../common/canary.ts'
 
@@ -34,8 +35,9 @@ export interface DirectoryReading {
   readonly strays: number
 }
 
-/** Throws the errors of the file system. */
+/** Throws the errors of the file system, and of `mustBeWhole`. */
 export function readLogDirectory(files: Files, path: string): DirectoryReading {
+  mustBeWhole(files, path)
   const names = files.list(path).flatMap(({ name, isDirectory }) => (isDirectory ? [name] : []))
   const offsets = (file: string): Map<string, number> => readOffsets(files, `${path}/${file}`)
   const [recoveryPoints, startOffsets] = [offsets(RECOVERY_POINTS), offsets(START_OFFSETS)]
@@ -47,11 +49,13 @@ export function readLogDirectory(files: Files, path: string): DirectoryReading {
     if (at === undefined || at.topic === CANARY_TOPIC) return []
     const directory = `${path}/${name}`
     const topicId = topicIdOf(files, directory)
+    const key = journalKey({ ...at, topicId: topicId ?? ZERO_TOPIC_ID })
     const end = readLogEnd({
       files,
       directory,
       stoppedCleanly,
-      journaled: journal.get(journalKey({ ...at, topicId: topicId ?? ZERO_TOPIC_ID })) ?? [],
+      journaled: journal.get(key) ?? [],
+      journaledEnd: journaledEnd(journal, key),
       recoveryPoint: recoveryPoints.get(name) ?? 0,
       logStartOffset: startOffsets.get(name) ?? 0,
       compactedUpTo: compactionEnds.get(name) ?? 0,

@@ -17,6 +17,7 @@ import {
   readMetaProperties,
   writeMetaProperties,
 } from './meta-properties.ts'
+import { mustBeWhole } from './missing-parts.ts'
 import { countPartitionsIn } from './partition-metadata.ts'
 
 export interface TakeOverOptions {
@@ -84,7 +85,7 @@ function lockAndRead(path: string, o: TakeOverOptions): DirectoryLock {
   o.files.makeDirectory(path)
   const lock = (o.lock ?? lockDirectory)(path)
   try {
-    o.files.list(path)
+    mustBeWhole(o.files, path)
     readMetaProperties(path, o.files)
     return lock
   } catch (error) {

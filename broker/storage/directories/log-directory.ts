@@ -22,7 +22,14 @@ import {
   uniqueHex,
 } from '../file-names.ts'
 import { type Files, isNoSpace, replaceFile } from '../files.ts'
-import { markerOf, missingJournals, readJournal } from '../log/journal-file.ts'
+import {
+  journaledEnd,
+  journaledLogs,
+  journalKey,
+  markerOf,
+  missingJournals,
+  readJournal,
+} from '../log/journal-file.ts'
 import { Journal } from '../log/journal.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { Evidence } from '../log/recovery.ts'
@@ -41,6 +48,8 @@ const FOREIGN = new Set(['__cluster_metadata-0'])
 /** A container keeps the data of its etcd member here, because the log directory may be its only volume. */
 export const QUORUM_FOLDER = '__quorum'
 const MAX_QUEUED_CHECKPOINTS = 10_000
+
+type LogName = TopicPartition & { readonly topicId: string }
 
 export class LogDirectory {
   readonly path: string
@@ -138,7 +147,7 @@ export class LogDirectory {
     })
   }
 
-  /** Call this before the logs are opened. */
+  /** Call this before `partitions`. */
   readJournal(): void {
     for (const file of missingJournals(this.#files, this.path)) {
       // Release 0.6 removes a journal, but not its marker.
@@ -159,19 +168,30 @@ export class LogDirectory {
     })
   }
 
-  /** What the checkpoints said about a partition at the start of the broker. */
-  evidenceOf(name: string, journaledEnd = 0): Omit<Evidence, 'isReplicated'> {
+  /** What the checkpoints and the journal said about a log at the start of the broker. */
+  evidenceOf(log: LogName, isSynced = false): Omit<Evidence, 'isReplicated'> {
+    const name = partitionDirectoryName(log.topic, log.partition)
     const local = this.noted.get(name)?.localStartOffset
+    const flushed = Math.max(
+      this.recoveryPoints.get(name) ?? 0,
+      journaledEnd(this.journaled, journalKey(log)),
+    )
+    const endOffset = Math.max(flushed, this.highWatermarks.get(name) ?? 0)
     return {
       startOffset: local === -1 || !this.#hadStartOffsets ? 'unknown' : this.startOffsets.get(name),
       localStartOffset: local === -1 ? undefined : local,
-      endOffset: Math.max(
-        this.recoveryPoints.get(name) ?? 0,
-        this.highWatermarks.get(name) ?? 0,
-        journaledEnd,
-      ),
+      endOffset,
+      durableOffset: isSynced || !this.#mayHaveLostWrites ? endOffset : flushed,
       mayHaveLostWrites: this.#mayHaveLostWrites,
     }
+  }
+
+  /** The folders of all logs that the checkpoints or the journal knew at the start, with their topic ids if these are known. */
+  knownLogs(): Map<string, string | undefined> {
+    const names = [...this.highWatermarks.keys(), ...this.recoveryPoints.keys()]
+    const known = new Map(names.map((name) => [name, this.noted.get(name)?.topicId]))
+    for (const { name, topicId } of journaledLogs(this.journaled)) known.set(name, known.get(name) ?? topicId)
+    return known
   }
 
   #readOffsets(name: string): Map<string, number> {
@@ -187,6 +207,7 @@ export class LogDirectory {
    */
   partitions(): TopicPartition[] {
     const found: TopicPartition[] = []
+    const deleted: string[] = []
     for (const { name, isDirectory } of this.#files.list(this.path)) {
       if (!isDirectory || name === QUORUM_FOLDER || parseFutureDirectory(name) !== undefined) continue
       if (brokerOfFolder(name) !== undefined || name === STAGING_FOLDER) continue
@@ -194,6 +215,8 @@ export class LogDirectory {
       const directory = `${this.path}/${name}`
       const disuse = disuseOf(name)
       if (disuse === 'delete') {
+        deleted.push(name)
+        for (const file of this.#filesBehindLink(directory)) this.#files.remove(file)
         this.#files.remove(directory)
         this.#logger.info({ directory }, 'deleted partition removed')
       } else if (disuse === 'stray') {
@@ -205,6 +228,9 @@ export class LogDirectory {
         this.#logger.warn({ directory }, 'directory is not a partition, left alone')
       } else found.push(partition)
     }
+    // A crash has come between the deletion and the next checkpoint.
+    const gone = new Set(deleted.map((name) => name.slice(0, name.lastIndexOf('.'))))
+    for (const name of gone) if (!this.#files.exists(`${this.path}/${name}`)) this.forget(name)
     return found
   }
 
@@ -224,12 +250,21 @@ export class LogDirectory {
    * Creates the directory of a new partition and stores the topic id in it. Rejects with KAFKA_STORAGE_ERROR, and
    * then leaves nothing behind.
    */
-  async makePartition(at: TopicPartition, topicId: string): Promise<void> {
-    const name = partitionDirectoryName(at.topic, at.partition)
+  async makePartition(log: LogName, path = this.partitionPath(log)): Promise<void> {
+    const name = partitionDirectoryName(log.topic, log.partition)
     if (this.#offsetsAtStart().some((offsets) => offsets.has(name))) this.forget(name)
-    // After a crash, the offsets of an earlier log of this name would hide records of this one, or report them as removed.
+    await this.forgetOnDisk(log)
+    return this.makeDirectory(path, log.topicId)
+  }
+
+  /**
+   * Call this after `forget`. Otherwise a start would report the records of that log as lost, or apply its offsets to the
+   * next log of its name. Rejects with KAFKA_STORAGE_ERROR.
+   */
+  async forgetOnDisk(log: LogName): Promise<void> {
+    const key = journalKey(log)
+    if (this.journal.has(key)) await this.journal.forget(key)
     if (this.#forgottenOnDisk < this.#forgotten) await this.checkpoint()
-    return this.makeDirectory(this.partitionPath(at), topicId)
   }
 
   /**
@@ -241,7 +276,7 @@ export class LogDirectory {
     this.forget(partitionDirectoryName(staged.topic, staged.partition))
     this.#adopting.add(staged)
     try {
-      await this.checkpoint()
+      await this.forgetOnDisk(staged)
       await this.health.repeatable(path, async () => this.#files.rename(staged.directory, path))
       try {
         await this.#syncNames()
@@ -256,7 +291,7 @@ export class LogDirectory {
     }
   }
 
-  /** Like `makePartition`, but with any path. */
+  /** Like `makePartition`, but what is known about the log stays. */
   async makeDirectory(path: string, topicId: string): Promise<void> {
     try {
       if (!this.#has(RECOVERY_POINTS)) await this.#begin(RECOVERY_POINTS)
@@ -301,6 +336,7 @@ export class LogDirectory {
    */
   forget(name: string): void {
     for (const offsets of this.#offsetsAtStart()) offsets.delete(name)
+    for (const key of this.journaled.keys()) if (key.endsWith(` ${name}`)) this.journaled.delete(key)
     this.#forgotten += 1
   }
 
@@ -333,9 +369,18 @@ export class LogDirectory {
    * closed.
    */
   remove(path: string): Promise<void> {
-    const removed = this.#removals.then(() => (this.#isOver ? undefined : this.#files.removeAside(path)))
+    const removed = this.#removals.then(async () => {
+      if (this.#isOver) return
+      for (const one of [...this.#filesBehindLink(path), path]) await this.#files.removeAside(one)
+    })
     this.#removals = removed.catch(() => {})
     return removed
+  }
+
+  /** The folder that a link leads to stays, because it may be a mount point. */
+  #filesBehindLink(path: string): string[] {
+    const entries = this.#files.isLink?.(path) ? this.#files.list(path) : []
+    return entries.flatMap(({ name, isDirectory }) => (isDirectory ? [] : `${path}/${name}`))
   }
 
   /**
@@ -347,22 +392,28 @@ export class LogDirectory {
       this.#queuedCheckpoint = undefined
       const forgotten = this.#forgotten
       const logs = [...this.#adopting, ...this.logs.values(), ...this.futures.values()]
+      await this.#correctHighWatermarks(this.#forgottenOnDisk < forgotten)
       await this.#writeOffsets(RECOVERY_POINTS, logs, (log) => log.recoveryPoint)
       await this.#writeOffsets(START_OFFSETS, logs, (log) => log.logStartOffset)
       const compacted = logs.filter((log) => log.compactedUpTo > 0)
       await this.#writeOffsets(COMPACTION_ENDS, compacted, (log) => log.compactedUpTo)
       await this.#writeOffsets(PARTITIONS, logs, (log) => `${log.topicId} ${startOnDisk(log)}`)
-      if (this.#forgottenOnDisk < forgotten) await this.#dropForgottenHighWatermarks()
       this.#forgottenOnDisk = forgotten
     })
     return this.#queuedCheckpoint
   }
 
-  /** Keeps the other values, because a log does not know its high watermark until its partition has set it. */
-  async #dropForgottenHighWatermarks(): Promise<void> {
+  /**
+   * Drops the high watermarks of forgotten logs, and lowers those of logs that were cut or are about to be. Otherwise the
+   * next start would report a loss. Keeps the others, because a log does not know its own until its partition has set it.
+   */
+  async #correctHighWatermarks(hasForgotten: boolean): Promise<void> {
     const stored = this.#readOffsets(HIGH_WATERMARKS)
-    if (stored.keys().every((name) => this.logs.has(name))) return
-    await this.#writeOffsets(HIGH_WATERMARKS, [...this.logs.values()], (log) => offsetIn(stored, log))
+    const logs = [...this.logs.values()]
+    const isRight =
+      logs.every((log) => provenEnd(stored, log) === offsetIn(stored, log)) &&
+      (!hasForgotten || stored.keys().every((name) => this.logs.has(name)))
+    if (!isRight) await this.#writeOffsets(HIGH_WATERMARKS, logs, (log) => provenEnd(stored, log))
   }
 
   /** Writes the current high watermarks of all logs. */
@@ -374,18 +425,22 @@ export class LogDirectory {
     )
   }
 
-  /**
-   * Call this when the logs are open. It writes which ends were cut, for example by a power cut, and which were removed.
-   * Otherwise the next start would take a cut end for a removed one.
-   */
-  async checkpointRecoveredEnds(): Promise<void> {
+  /** Call this when the logs are open. The journal goes last, so that a crash meanwhile leaves the evidence of a loss. */
+  async endRecovery(failed: readonly string[]): Promise<void> {
     const logs = [...this.logs.values()]
-    const stored = (log: PartitionLog): number => offsetIn(this.highWatermarks, log)
-    const recovered = (log: PartitionLog): number =>
-      Math.max(Math.min(stored(log), log.logEndOffset), log.formerEnd)
-    if (logs.every((log) => recovered(log) === stored(log))) return
-    await this.#checkpoints.run(() => this.#writeOffsets(HIGH_WATERMARKS, logs, recovered))
-    await this.checkpoint()
+    const stored = this.highWatermarks
+    const isDue =
+      this.#forgotten > 0 ||
+      logs.some(
+        (log) =>
+          !this.stoppedCleanly || log.formerEnd > 0 || provenEnd(stored, log) !== offsetIn(stored, log),
+      )
+    await this.completeness.save(failed)
+    // On a full disk, the journal makes room for the second attempt.
+    if (isDue) await this.checkpoint().catch(() => this.health.mustBeOnline())
+    this.journaled.clear()
+    await this.journal.clear()
+    if (isDue) await this.checkpoint()
   }
 
   /** Writes a checkpoint only if it has changed, because most partitions are idle most of the time. */
@@ -463,6 +518,10 @@ export class LogDirectory {
 
 function offsetIn(checkpoint: ReadonlyMap<string, number>, { topic, partition }: TopicPartition): number {
   return checkpoint.get(partitionDirectoryName(topic, partition)) ?? 0
+}
+
+function provenEnd(highWatermarks: ReadonlyMap<string, number>, log: PartitionLog): number {
+  return Math.max(Math.min(offsetIn(highWatermarks, log), log.confirmableOffset), log.formerEnd)
 }
 
 /** The first offset that the disk has or lacks. -1 if that is only a suspicion. */

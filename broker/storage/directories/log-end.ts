@@ -14,6 +14,7 @@ import { LeaderEpochs } from '../log/leader-epochs.ts'
 import { CorruptSnapshotError, decodeSnapshot } from '../log/producer-snapshot.ts'
 import { TieredStart } from '../log/tiered-start.ts'
 import { Segment } from '../segment/segment.ts'
+import { runsAfter } from '../segment/segment-split.ts'
 import { isLostBefore } from '../log/recovery.ts'
 
 export interface LogEndOptions {
@@ -26,6 +27,8 @@ export interface LogEndOptions {
   readonly stoppedCleanly: boolean
   /** The log's batches in the journal. */
   readonly journaled: readonly Buffer[]
+  /** The log was durable up to this offset, according to the journal. */
+  readonly journaledEnd?: number
 }
 
 export interface LogEnd {
@@ -119,28 +122,38 @@ function takeHeaders(scanner: BatchScanner, walk: Walk): boolean {
   return found
 }
 
-/** Stops like recovery: at the first batch that is torn, damaged or out of order, or at a gap. */
+/** Stops like recovery: at the first batch that is torn, damaged or out of order, or at a gap, unless that was durable. */
 function walkUnflushed(bases: readonly number[], walk: Walk, o: LogEndOptions): void {
+  const durableOffset = Math.max(o.recoveryPoint, o.journaledEnd ?? 0)
   for (const [index, base] of bases.entries()) {
     const path = `${o.directory}/${offsetFileName(base, '.log')}`
+    const next = bases[index + 1]
+    const takeCopies = (): void => {
+      const copies = walk.lastOffset < base ? [] : continuation(o.journaled, walk.endOffset, walk.lastEpoch)
+      for (const batch of copies) if (batch.baseOffset < (next ?? Infinity)) take(batch, walk)
+    }
     walk.endOffset = Math.max(walk.endOffset, base)
     walk.epochs.beginSegment(base)
     const file = o.files.open(path)
     let problem: string | undefined
     try {
-      problem = walkIntact(new BatchScanner(file, 0, file.size(), walk.endOffset), walk)
+      const scanner = new BatchScanner(file, 0, file.size(), walk.endOffset)
+      problem = walkIntact(scanner, walk)
+      takeCopies()
+      const bad = { position: scanner.position, offset: walk.endOffset }
+      for (const { start, end } of runsAfter(file, bad, Math.min(durableOffset, next ?? Infinity))) {
+        walkIntact(new BatchScanner(file, start.position, end.position, start.offset), walk)
+        takeCopies()
+      }
     } finally {
       file.close()
     }
-    const next = bases[index + 1]
-    const copies = walk.lastOffset < base ? [] : continuation(o.journaled, walk.endOffset, walk.lastEpoch)
-    for (const batch of copies) if (batch.baseOffset < (next ?? Infinity)) take(batch, walk)
     const walked = { baseOffset: base, endOffset: walk.endOffset }
     if (problem === undefined && next !== undefined && isLostBefore(next, walked, o))
       problem = `the records from ${walk.endOffset} to ${next - 1} are missing`
     if (problem === undefined) continue
     walk.problem = `${path}: ${problem}`
-    return
+    if (walk.endOffset >= durableOffset) return
   }
 }
 

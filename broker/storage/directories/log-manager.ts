@@ -34,7 +34,7 @@ import { takeOverDirectories, unlessOffline } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
 import { readPartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
 import { isStaged, readStaged, stagedPath, stagingFolders } from './staged-logs.ts'
-import { journaledEnd, journalKey } from '../log/journal-file.ts'
+import { journalKey } from '../log/journal-file.ts'
 import { PartitionLog } from '../log/partition-log.ts'
 import { RecentBatches } from '../log/recent-batches.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -46,6 +46,14 @@ import { ProducerPool } from '../log/producer-pool.ts'
 const OPENED_AT_ONCE = 16
 /** Logs of a directory that are closed in parallel. Each one keeps files open until they are on the disk. */
 const CLOSED_AT_ONCE = 16
+
+const NO_EVIDENCE = {
+  startOffset: undefined,
+  localStartOffset: undefined,
+  endOffset: 0,
+  durableOffset: 0,
+  mayHaveLostWrites: false,
+}
 
 export interface LogManagerOptions {
   readonly dirs: readonly string[]
@@ -182,10 +190,7 @@ export class LogManager {
     for (const directory of directories)
       await unlessOffline(directory.health, () => this.#replaceRemovedLogs(directory))
     for (const directory of directories)
-      await unlessOffline(directory.health, async () => {
-        await directory.completeness.save([...this.#failed])
-        await directory.checkpointRecoveredEnds()
-      })
+      await unlessOffline(directory.health, () => directory.endRecovery([...this.#failed]))
     const reasons = healths.flatMap(({ offlineReason }) => offlineReason ?? [])
     if (reasons.length === healths.length) {
       throw new Error(`no log directory can be used: ${reasons.join('; ')}`, {
@@ -239,10 +244,11 @@ export class LogManager {
   /** A removed folder counts like one whose files were all removed. */
   async #replaceRemovedLogs(directory: LogDirectory): Promise<void> {
     const { replicasOf, knowsTopic, nodeId } = this.#options
-    for (const name of new Set([...directory.highWatermarks.keys(), ...directory.recoveryPoints.keys()])) {
+    for (const [name, topicId] of directory.knownLogs()) {
       const at = parsePartitionDirectory(name)
-      const { endOffset } = directory.evidenceOf(name)
-      if (at === undefined || endOffset === 0 || this.#logs.has(name)) continue
+      if (at === undefined || this.#logs.has(name)) continue
+      const { endOffset } = directory.evidenceOf({ ...at, topicId: topicId ?? ZERO_TOPIC_ID })
+      if (endOffset === 0) continue
       const replicas = replicasOf?.(at) ?? []
       if (!replicas.includes(nodeId)) continue
       const fields = { folder: directory.partitionPath(at), highWatermark: endOffset }
@@ -253,7 +259,6 @@ export class LogManager {
         // An empty log must not be elected, because the other replicas would truncate theirs.
         directory.completeness.forget()
       }
-      const topicId = directory.noted.get(name)?.topicId
       // An offline directory may have the log.
       if (!topicId || !knowsTopic?.(topicId) || this.#directories.length < this.#healths.length) continue
       await directory.makeDirectory(fields.folder, topicId)
@@ -339,9 +344,9 @@ export class LogManager {
 
   async #openLogs(directory: LogDirectory): Promise<void> {
     const startedMs = this.#options.clock.monotonicMs()
+    directory.readJournal()
     const partitions = directory.partitions()
     await this.#files.syncDirectory(directory.path)
-    directory.readJournal()
     await atOnce(OPENED_AT_ONCE, partitions, async (at) => {
       if (!(await this.moves.isCurrent(directory, at))) return
       const log = await this.#openLog(directory, this.#toOpen(at, await this.#topicIdOf(directory, at)))
@@ -350,9 +355,6 @@ export class LogManager {
         this.#addLog(directory, log)
       }
     })
-    directory.journaled.clear()
-    await directory.journal.clear()
-    if (!directory.stoppedCleanly && partitions.length > 0) await directory.checkpoint()
     this.#logger.info(
       {
         directory: directory.path,
@@ -400,7 +402,6 @@ export class LogManager {
   ): Promise<PartitionLog> {
     const at = { topic, partition }
     const name = partitionDirectoryName(topic, partition)
-    const key = journalKey({ ...at, topicId })
     const isSynced = topicConfig.get('flush.messages') === 1
     const log = await PartitionLog.open({
       ...at,
@@ -413,7 +414,7 @@ export class LogManager {
       journal: directory.journal,
       onRestore: (isLoss) =>
         isLoss && isSynced ? directory.completeness.forget() : directory.completeness.forgetUnsynced(),
-      journaled: () => directory.journaled.get(key) ?? [],
+      journaled: () => directory.journaled.get(journalKey({ ...at, topicId })) ?? [],
       recent: this.#recent,
       stateLimits: this.#options.stateLimits,
       producerPool: this.producerPool,
@@ -426,9 +427,7 @@ export class LogManager {
       compactedUpTo: closedWithStart === undefined ? (directory.compactionEnds.get(name) ?? 0) : 0,
       stoppedCleanly: closedWithStart === undefined ? directory.stoppedCleanly : true,
       evidence: {
-        ...(closedWithStart === undefined
-          ? directory.evidenceOf(name, journaledEnd(directory.journaled, key))
-          : { startOffset: undefined, localStartOffset: undefined, endOffset: 0, mayHaveLostWrites: false }),
+        ...(closedWithStart === undefined ? directory.evidenceOf({ ...at, topicId }, isSynced) : NO_EVIDENCE),
         isReplicated: (this.#options.replicasOf?.(at)?.length ?? 1) > 1,
       },
       isNew,
@@ -561,7 +560,7 @@ export class LogManager {
   }
 
   async #create(made: TopicPartition & { topicId: string; topicConfig: TopicConfig }): Promise<PartitionLog> {
-    const { topic, partition, topicId } = made
+    const { topic, partition } = made
     const holder = this.#healths.find(({ path }) => isStaged(this.#files, path, made))
     // An empty log in another directory would count as in sync.
     holder?.mustBeOnline()
@@ -573,7 +572,7 @@ export class LogManager {
     const directory = this.moves.chooseFor(topic, partition)
     directory.beingMade += 1
     try {
-      await directory.makePartition({ topic, partition }, topicId)
+      await directory.makePartition(made)
       const log = await this.#pieces.run(() =>
         this.#openLog(directory, made, { closedWithStart: 0, isNew: true }),
       )
@@ -626,7 +625,11 @@ export class LogManager {
     log.abandon()
     directory.health.mustBeOnline()
     try {
-      return { log, directory, path: await directory.renameDisused({ topic, partition }, disuse) }
+      const path = await directory.renameDisused({ topic, partition }, disuse)
+      directory
+        .forgetOnDisk(log)
+        .catch((err: unknown) => this.#logger.debug({ err }, 'checkpoint failed after a deletion'))
+      return { log, directory, path }
     } catch (error) {
       throw directory.health.failure(directory.partitionPath({ topic, partition }), error)
     }

@@ -132,11 +132,11 @@ export class LogMoves {
    * was deleted meanwhile.
    */
   async createFuture(log: PartitionLog, target: LogDirectory): Promise<PartitionLog> {
-    const { topic, partition, topicId } = log
+    const { topic, partition } = log
     const path = `${target.path}/${futureDirectoryName(topic, partition, target.uniqueHex())}`
-    await target.makeDirectory(path, topicId)
     const name = partitionDirectoryName(topic, partition)
     target.forget(name)
+    await target.makePartition(log, path)
     const future = await this.#options.open(target, log, { path, closedWithStart: 0, isNew: true })
     if (this.#directoryOf(log) === undefined) {
       // Otherwise the next log of this name would continue this copy.
@@ -144,9 +144,6 @@ export class LogMoves {
       throw new KafkaError('REPLICA_NOT_AVAILABLE', `${name} was deleted before its copy was begun`)
     }
     target.futures.set(name, future)
-    // The checkpoints may still have entries of an earlier log of this name. The next start would apply them to this
-    // one.
-    await target.checkpoint()
     return future
   }
 

@@ -154,6 +154,14 @@ export function readJournal(
   return journaled
 }
 
+/** The logs that the journal knows, with the names of their folders. */
+export function journaledLogs(journaled: ReadonlyMap<string, unknown>): { topicId: string; name: string }[] {
+  return Array.from(journaled.keys(), (key) => {
+    const [topicId, name] = key.split(' ').slice(-2)
+    return { topicId: topicId!, name: name! }
+  })
+}
+
 /** The offset up to which the log with `key` was durable, according to its copies and ends. 0 if it has none. */
 export function journaledEnd(journaled: ReadonlyMap<string, readonly Buffer[]>, key: string): number {
   let end = 0
@@ -161,6 +169,17 @@ export function journaledEnd(journaled: ReadonlyMap<string, readonly Buffer[]>, 
   for (const batches of journaled.get(key) ?? [])
     for (const batch of eachBatch(batches)) end = Math.max(end, batch.lastOffset + 1)
   return end
+}
+
+/** Returns the first copy that begins after offset `from` and before `to`. */
+export function firstCopyBetween(
+  journaled: readonly Buffer[],
+  from: number,
+  to: number,
+): BatchView | undefined {
+  for (const batches of journaled)
+    for (const batch of eachBatch(batches)) if (batch.baseOffset > from && batch.baseOffset < to) return batch
+  return undefined
 }
 
 /**

@@ -1,4 +1,4 @@
-/** The offsets that a log lacks because somebody has removed files (docs/design/removed-files.md). */
+/** The offsets that a log lacks because somebody has removed files, or a start has found damage (docs/design/removed-files.md). */
 import { KafkaError } from '../../../common/protocol/errors.ts'
 
 export interface MissingRange {
@@ -39,7 +39,7 @@ export class MissingRanges {
       if (isSkipped || last < from || first >= to) continue
       throw new KafkaError(
         'KAFKA_STORAGE_ERROR',
-        `the files with offsets ${from} to ${to - 1} were removed from this replica. See docs/runbooks/removed-files.md`,
+        `the files with offsets ${from} to ${to - 1} were removed or damaged on this replica. See docs/runbooks/removed-files.md`,
       )
     }
   }

@@ -14,7 +14,7 @@ import { isSealed } from '../../../common/protocol/sealed-batch.ts'
 import { AppendPreparation } from './append-preparation.ts'
 import { checkCopied, checkReplicated } from './append-rules.ts'
 import { Backfill } from './backfill.ts'
-import { type EpochEnd, type EpochStart, LeaderEpochs } from './leader-epochs.ts'
+import type { EpochEnd, EpochStart, LeaderEpochs } from './leader-epochs.ts'
 import { LogBounds } from './log-bounds.ts'
 import { LogCopies } from './log-copies.ts'
 import { mustBeIntact, readChecked, readOrLeaveChecked } from './checked-reads.ts'
@@ -40,15 +40,15 @@ import { LogWriter } from './log-writer.ts'
 import { withFilesPutBack } from './lost-start.ts'
 import { MissingRanges } from './missing-ranges.ts'
 import { encodeSnapshot } from './producer-snapshot.ts'
-import { ProducerSnapshots } from './producer-snapshots.ts'
+import type { ProducerSnapshots } from './producer-snapshots.ts'
 import type { ProducerAppend, ProducerState } from './producer-state.ts'
 import {
   beginLog,
   type Evidence,
   loadProducers,
   missingStart,
-  rebuildEpochs,
-  recoverSegments,
+  type RecoveredLog,
+  recoverLog,
 } from './recovery.ts'
 import { RemovalCheckpoint } from './removal-checkpoint.ts'
 import { RemovedFiles } from './removed-files.ts'
@@ -172,7 +172,7 @@ export class PartitionLog {
   readonly removedFiles: RemovedFiles
   /** The tasks that write `.cleaned` segments. The next start could not tell the files of two apart. */
   readonly rewrites = new SerialQueue(MAX_QUEUED_REWRITES)
-  /** The log ended here before its last files were removed. A follower copies them again, and sets this to 0. */
+  /** The log ended here before its last records were removed or damaged. A follower copies them again, and sets this to 0. */
   formerEnd: number
   /** The log was opened without the leader epochs of its missing records. */
   readonly hasLostEpochs: boolean
@@ -202,7 +202,7 @@ export class PartitionLog {
   static async open(options: PartitionLogOptions): Promise<PartitionLog> {
     const pool = options.producerPool?.join(options.topic)
     try {
-      const log = new PartitionLog(withFilesPutBack(options), pool)
+      const log = new PartitionLog(await recoverLog(withFilesPutBack(options)), pool)
       if (log.hasLostStart) await log.#bounds.saveTieredStart()
       await log.#flusher.flushNow()
       return log
@@ -213,8 +213,9 @@ export class PartitionLog {
     }
   }
 
-  private constructor(options: PartitionLogOptions, pool: PoolMember | undefined) {
-    const { topicConfig, files, directory, logger, clock, checkpoint } = options
+  private constructor(recovery: RecoveredLog, pool: PoolMember | undefined) {
+    const { options, found, epochs } = recovery
+    const { topicConfig, files, directory, clock, checkpoint } = options
     this.#options = options
     this.#guard = new LogGuard(options.health, options.directory)
     this.topic = options.topic
@@ -223,9 +224,8 @@ export class PartitionLog {
     this.directory = directory
     this.#topicConfig = topicConfig
     this.#limits = segmentLimits(topicConfig)
-    const { epochs, isLost } = LeaderEpochs.open(files, directory)
     this.#epochs = epochs
-    this.#snapshots = new ProducerSnapshots(files, directory, logger)
+    this.#snapshots = recovery.snapshots
     this.copies = new LogCopies(clock)
     this.#dataKeys = files.readFile(`${directory}/${DATA_KEYS_FILE}`)?.toString()
     this.sealing = options.sealingOf?.(this, this.#dataKeys) ?? NO_SEALING
@@ -235,13 +235,8 @@ export class PartitionLog {
       tiered: new TieredStart(files, directory),
       missing: this.missing,
     }
-    const { indexIntervalBytes } = this.#limits
-    const recovery = { ...options, ...parts, indexIntervalBytes }
-    const firstEpochOffset = isLost ? 0 : (epochs.all[0]?.startOffset ?? Infinity)
-    const found = recoverSegments(recovery)
-    if (isLost && (options.stoppedCleanly || options.recoveryPoint > 0)) rebuildEpochs(found.segments, epochs)
     this.formerEnd = found.formerEnd
-    this.hasLostEpochs = isLost || found.formerEnd > 0
+    this.hasLostEpochs = recovery.hasLostEpochs
     const deleteDelayMs = (): number => this.#topicConfig.get('file.delete.delay.ms')
     this.#segments = new LogSegments({ ...options, deleteDelayMs }, found.segments)
     if (found.changed) this.#segments.namesChanged()
@@ -253,7 +248,7 @@ export class PartitionLog {
       !parts.tiered.isSaved &&
       options.logStartOffset < (this.#segments.all[0]?.baseOffset ?? 0)
     if (this.hasLostStart) parts.tiered.assume(options.logStartOffset)
-    const head = missingStart(found, recovery, { tieredStart: parts.tiered.offset, firstEpochOffset })
+    const head = missingStart(recovery, parts.tiered.offset)
     const startOffset = beginLog({ ...parts, segments: this.#segments }, options.logStartOffset, head.from)
     for (const range of [head, ...found.gaps])
       if (range.isProven || options.evidence?.isReplicated) this.missing.add(range)

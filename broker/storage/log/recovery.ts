@@ -6,7 +6,8 @@
  * the producer state. Segments after such a batch or after a gap are renamed to *.log.lost: they are not served, but
  * kept for people to look at. If the journal has the batches that a segment has lost, it appends them again.
  *
- * A gap that no power cut explains is where somebody has removed files. The segments after it stay.
+ * No power cut explains a bad batch or a gap below the durable offset. There the disk has damaged records, or somebody
+ * has removed files. The later batches stay (segment-split.ts), and the log knows which offsets it lacks.
  */
 import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
@@ -21,18 +22,20 @@ import {
   SEGMENT_SUFFIXES,
   SWAP,
 } from '../file-names.ts'
-import type { Files } from '../files.ts'
+import { type Files, replaceFile } from '../files.ts'
 import { EpochRecovery } from './epoch-recovery.ts'
 import { finishInterrupted } from './interrupted-swap.ts'
-import { continuation } from './journal-file.ts'
-import type { LeaderEpochs } from './leader-epochs.ts'
+import { continuation, firstCopyBetween } from './journal-file.ts'
+import { LeaderEpochs } from './leader-epochs.ts'
 import type { LogSegments } from './log-segments.ts'
 import type { MissingRange } from './missing-ranges.ts'
-import type { ProducerSnapshots } from './producer-snapshots.ts'
+import type { PartitionLogOptions } from './partition-log.ts'
+import { ProducerSnapshots } from './producer-snapshots.ts'
 import { ProducerState, type ThinOut } from './producer-state.ts'
 import type { TieredStart } from './tiered-start.ts'
-import { Segment } from '../segment/segment.ts'
+import { Segment, segmentLimits } from '../segment/segment.ts'
 import { hasOnlyZeros } from '../segment/segment-recovery.ts'
+import { splitAtDamage } from '../segment/segment-split.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 import { MAX_RELATIVE_OFFSET } from '../segment/batch-scanner.ts'
 
@@ -44,6 +47,8 @@ export interface Evidence {
   readonly localStartOffset: number | undefined
   /** The log has reached this offset. */
   readonly endOffset: number
+  /** No power cut or kill can have taken the records before this offset. */
+  readonly durableOffset: number
   /** False if the machine has kept running, so that unflushed writes are still there. */
   readonly mayHaveLostWrites: boolean
   /** Other replicas can settle a suspicion. */
@@ -75,7 +80,7 @@ export interface RecoveredSegments {
   readonly changed: boolean
   /** What is missing between the segments. */
   readonly gaps: readonly MissingRange[]
-  /** The log ended here before its last files were removed. 0 if they are there. */
+  /** The log ended here before its last records were removed or damaged. 0 if they are there. */
   readonly formerEnd: number
   /** The lowest base offset of a segment that has left traces of its removal. */
   readonly firstRemoved: number
@@ -83,7 +88,31 @@ export interface RecoveredSegments {
   readonly wasTrimming: boolean
 }
 
-export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
+export interface RecoveredLog {
+  readonly options: PartitionLogOptions
+  readonly found: RecoveredSegments
+  readonly epochs: LeaderEpochs
+  readonly snapshots: ProducerSnapshots
+  /** Where the log begins according to its `leader-epoch-checkpoint`. */
+  readonly firstEpochOffset: number
+  /** The leader epochs of missing records are not known. */
+  readonly hasLostEpochs: boolean
+}
+
+export async function recoverLog(options: PartitionLogOptions): Promise<RecoveredLog> {
+  const { files, directory, logger, stoppedCleanly, recoveryPoint } = options
+  const { epochs, isLost } = LeaderEpochs.open(files, directory)
+  const snapshots = new ProducerSnapshots(files, directory, logger)
+  const firstEpochOffset = isLost ? 0 : (epochs.all[0]?.startOffset ?? Infinity)
+  const { indexIntervalBytes } = segmentLimits(options.topicConfig)
+  const found = await recoverSegments({ ...options, epochs, snapshots, indexIntervalBytes })
+  if (isLost && (stoppedCleanly || recoveryPoint > 0)) rebuildEpochs(found.segments, epochs)
+  const hasLostEpochs =
+    isLost || found.formerEnd > 0 || (!stoppedCleanly && found.gaps.some(({ to }) => to > recoveryPoint))
+  return { options, found, epochs, snapshots, firstEpochOffset, hasLostEpochs }
+}
+
+async function recoverSegments(options: RecoveryOptions): Promise<RecoveredSegments> {
   const { files, directory, logger, snapshots } = options
   const list = (): string[] => files.list(directory).map(({ name }) => name)
   let names = list()
@@ -105,12 +134,13 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
   let producers: ProducerState | undefined
   const gaps: MissingRange[] = []
   const { recoveryPoint, stoppedCleanly, evidence } = options
+  const durableOffset = Math.max(recoveryPoint, evidence?.durableOffset ?? 0)
   const isRemovalAt = (offset: number): boolean =>
-    stoppedCleanly || offset < recoveryPoint || evidence?.mayHaveLostWrites === false
+    stoppedCleanly || offset < durableOffset || evidence?.mayHaveLostWrites === false
   let wasCut = false
   for (const [index, base] of bases.entries()) {
     let segment = openSegment(base, options)
-    const next = bases[index + 1]
+    let next = bases[index + 1]
     const isFlushed = stoppedCleanly || (next ?? Infinity) < recoveryPoint
     segment.wasFlushed()
     const { sizeBytes = Infinity, endOffset = 0 } = segment.recorded ?? {}
@@ -130,7 +160,7 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
       producers = undefined
       continue
     }
-    const problem = isFlushed ? problemOf(segment, next === undefined, there, options) : undefined
+    const problem = isFlushed ? problemOf(segment, next, there, options) : undefined
     // Apache Kafka's compaction leaves gaps between segments, and no checksum files.
     const isProven = (next ?? 0) > options.compactedUpTo || there.has(checksumsName(base))
     segments.push(segment)
@@ -141,9 +171,13 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
         logger.warn({ file: segment.path, problem }, 'segment is not as it was left, reading all of it')
       }
       producers ??= loadProducers(segments.slice(0, -1), snapshots, base, keepOnlyOpen)
-      wasCut = rebuildSegment(segment, next ?? Infinity, producers, epochs, options)
+      const limit = isFlushed && next !== undefined ? next : Math.min(next ?? Infinity, durableOffset)
+      const rebuilt = await rebuildSegment(segment, { next, limit }, producers, epochs, options)
+      wasCut = rebuilt.wasCut
+      bases.splice(index + 1, 0, ...rebuilt.added)
+      next = bases[index + 1]
       const isTorn = wasCut
-        ? !isFlushed
+        ? !isFlushed && segment.endOffset >= durableOffset
         : next !== undefined && isLostBefore(next, segment, options) && !isRemovalAt(segment.endOffset)
       if (isTorn) {
         dropLater(bases.slice(index + 1), options)
@@ -166,9 +200,11 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
   const named = bases.length === 0 ? names.map((name) => Number(/^\d{20}/.exec(name)?.[0] ?? 0)) : []
   const known = named.reduce((highest, offset) => Math.max(highest, offset), evidence?.endOffset ?? 0)
   const reached = Math.max(known, ...removed.map((base) => base + 1))
+  const isLoss = Math.max(end, options.logStartOffset) < durableOffset
   // Other replicas may have acknowledged records that this one lacks.
-  if (end < reached) options.onRestore(true)
-  const formerEnd = end < reached && !wasCut && isRemovalAt(end) ? reached : 0
+  if (end < reached) options.onRestore(isLoss)
+  const formerEnd =
+    isLoss || (end < reached && !wasCut && isRemovalAt(end)) ? Math.max(reached, durableOffset) : 0
   return { segments, changed, gaps, formerEnd, firstRemoved: Math.min(...removed), wasTrimming }
 }
 
@@ -191,15 +227,13 @@ export function isWideGap(from: number, to: number): boolean {
   return to - from > MAX_RELATIVE_OFFSET / 2
 }
 
-/**
- * Returns the range before the first segment that the disk should have. It is empty if nothing is missing there.
- * `firstEpochOffset` is where the log begins according to its `leader-epoch-checkpoint`.
- */
+/** Returns the range before the first segment that the disk should have. It is empty if nothing is missing there. */
 export function missingStart(
-  { segments, firstRemoved, wasTrimming }: RecoveredSegments,
-  { evidence, logStartOffset, recoveryPoint }: RecoveryOptions,
-  { tieredStart, firstEpochOffset }: { tieredStart: number | undefined; firstEpochOffset: number },
+  { found, options, firstEpochOffset }: RecoveredLog,
+  tieredStart: number | undefined,
 ): MissingRange {
+  const { segments, firstRemoved, wasTrimming } = found
+  const { evidence, logStartOffset, recoveryPoint } = options
   const to = segments[0]?.baseOffset ?? 0
   const noted = tieredStart === undefined ? evidence?.startOffset : evidence?.localStartOffset
   const guess = tieredStart ?? (noted === 'unknown' ? 0 : firstEpochOffset)
@@ -211,7 +245,7 @@ export function missingStart(
 }
 
 /** Takes the leader epochs from the headers of all batches, because their file is lost. */
-export function rebuildEpochs(segments: readonly Segment[], epochs: LeaderEpochs): void {
+function rebuildEpochs(segments: readonly Segment[], epochs: LeaderEpochs): void {
   epochs.truncateEnd(0)
   const recovery = new EpochRecovery(epochs, { recoveryPoint: 0, stoppedCleanly: false })
   for (const segment of segments) {
@@ -256,7 +290,7 @@ export function beginLog(
 /** Returns what is obviously wrong with a flushed segment. Only looks into the last one. */
 function problemOf(
   segment: Segment,
-  isLast: boolean,
+  nextBase: number | undefined,
   names: ReadonlySet<string>,
   { recoveryPoint }: RecoveryOptions,
 ): string | undefined {
@@ -264,8 +298,11 @@ function problemOf(
     (suffix) => !names.has(offsetFileName(segment.baseOffset, suffix)),
   )
   if (missing !== undefined) return `its ${missing} file is missing`
-  if (!isLast)
-    return (segment.recorded?.sizeBytes ?? 0) > segment.sizeBytes ? 'it has lost its end' : undefined
+  if (nextBase !== undefined) {
+    const { sizeBytes = segment.sizeBytes, endOffset = nextBase } = segment.recorded ?? {}
+    if (sizeBytes < segment.sizeBytes && endOffset < nextBase) return 'an earlier start was about to cut it'
+    return sizeBytes > segment.sizeBytes ? 'it has lost its end' : undefined
+  }
   // Otherwise the first append would read it, while clients wait.
   void segment.firstTimestamp
   const problem = segment.findEnd()
@@ -290,15 +327,18 @@ export function keepOnlyOpen(producers: ProducerState): void {
   if (producers.size > 1000) producers.expire(0, 0)
 }
 
-/** Returns whether the segment was truncated. */
-function rebuildSegment(
+/**
+ * `next` is the base offset of the next segment. The records before `limit` were durable. `added` has the base offsets
+ * of new segments, which have later ones of these records.
+ */
+async function rebuildSegment(
   segment: Segment,
-  nextBase: number,
+  { next = Infinity, limit }: { next: number | undefined; limit: number },
   producers: ProducerState,
   epochs: EpochRecovery,
   options: RecoveryOptions,
-): boolean {
-  const { logger } = options
+): Promise<{ wasCut: boolean; added: number[] }> {
+  const { files, directory, logger } = options
   epochs.beginSegment(segment.baseOffset)
   let lastEpoch: number | undefined
   const takeNote = (batch: BatchView): AbortedTransaction | undefined => {
@@ -307,10 +347,30 @@ function rebuildSegment(
     keepOnlyOpen(producers)
     return producers.update(batch)
   }
-  const result = segment.rebuild(options.indexIntervalBytes, takeNote, options.recoveryPoint)
+  const { problem, truncatedBytes, isDamaged } = segment.rebuild(
+    options.indexIntervalBytes,
+    takeNote,
+    options.recoveryPoint,
+  )
   const copies =
     lastEpoch === undefined ? [] : continuation(options.journaled(), segment.endOffset, lastEpoch)
-  const lost = copies.filter(({ baseOffset }) => baseOffset < nextBase)
+  const lost = copies.filter(({ baseOffset }) => baseOffset < next)
+  const end = (lost.at(-1)?.lastOffset ?? segment.endOffset - 1) + 1
+  const added: number[] = []
+  if (problem !== undefined) {
+    const fields = { file: segment.path, problem, truncatedBytes, endOffset: segment.endOffset }
+    // Acknowledged records may be gone, so this replica must not lead as if it had them all.
+    if (isDamaged || end < limit) options.onRestore(false)
+    if (end < limit) {
+      logger.error({ ...fields, durableOffset: limit }, DAMAGED)
+      // Its checksum file makes the next start finish this, after a crash.
+      await segment.flush()
+      added.push(
+        ...(await splitAtDamage(files, segment, { position: segment.sizeBytes, offset: end }, limit)),
+      )
+    } else logger.info(fields, 'segment cut at its first bad batch')
+    await cutFile(files, segment, end < limit)
+  }
   if (lost.length > 0) {
     options.onRestore(false)
     segment.append(lost, options)
@@ -318,19 +378,25 @@ function rebuildSegment(
     const fields = { file: segment.path, from: lost[0]!.baseOffset, endOffset: segment.endOffset }
     logger.info(fields, 'restored records from the journal')
   }
-  if (result.problem === undefined) return false
-  // Acknowledged records may be gone, so this replica must not lead as if it had them all.
-  if (result.isDamaged) options.onRestore(false)
-  logger.warn(
-    {
-      file: segment.path,
-      problem: result.problem,
-      truncatedBytes: result.truncatedBytes,
-      endOffset: segment.endOffset,
-    },
-    'segment cut at its first bad batch',
-  )
-  return true
+  const later = end < limit ? firstCopyBetween(options.journaled(), end, added[0] ?? limit) : undefined
+  if (later !== undefined) {
+    await replaceFile(files, `${directory}/${offsetFileName(later.baseOffset, '.log')}`, later.bytes)
+    added.unshift(later.baseOffset)
+  }
+  return { wasCut: problem !== undefined, added }
+}
+
+const DAMAGED =
+  'a batch that was on the disk is damaged: the disk may be failing. The intact batches after it stay. See docs/runbooks/damaged-records.md'
+
+async function cutFile(files: Files, { path, sizeBytes }: Segment, isSynced: boolean): Promise<void> {
+  const file = files.open(path)
+  try {
+    file.truncate(sizeBytes)
+    if (isSynced) await file.sync()
+  } finally {
+    file.close()
+  }
 }
 
 /**

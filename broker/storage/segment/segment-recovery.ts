@@ -11,10 +11,10 @@ import type { Segment } from './segment.ts'
 const MAX_TORN_BYTES = 16 * 1024 * 1024
 
 export interface RebuildResult {
-  /** How many bytes were cut off the end, and why. 0 and undefined if the segment was intact. */
+  /** How many bytes must be cut off the end, and why. 0 and undefined if the segment was intact. */
   readonly truncatedBytes: number
   readonly problem: string | undefined
-  /** More was cut off than an interrupted write explains. */
+  /** More is cut off than an interrupted write explains. */
   readonly isDamaged: boolean
 }
 
@@ -29,7 +29,7 @@ interface BatchRecovery {
   readonly onBatch: (batch: BatchView) => void
 }
 
-/** Truncates the file at the first batch that is torn, has a wrong checksum or has a wrong offset. */
+/** Stops at the first batch that is torn, has a wrong checksum or has a wrong offset. The caller truncates the file there. */
 export function recoverBatches(recovery: BatchRecovery): RebuildResult {
   const { file, checksums, baseOffset, flushedUpTo } = recovery
   const fileBytes = file.size()
@@ -54,7 +54,6 @@ export function recoverBatches(recovery: BatchRecovery): RebuildResult {
   }
   problem ??= scanner.problem
   const isDamaged = problem !== undefined && (!scanner.isTorn || hasBatchAt(end, file))
-  if (end.position < fileBytes) file.truncate(end.position)
   return { truncatedBytes: fileBytes - end.position, problem, isDamaged }
 }
 
