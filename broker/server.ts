@@ -651,6 +651,7 @@ export class BrokerServer {
       ...placeOf(config),
       ...replicas.unavailableReplicas(),
       completeSince: logs.completeSince(),
+      syncedSince: logs.syncedSince(),
       outdatedReplicas: outdated.all,
       ...ends.first(outdated.all),
     }

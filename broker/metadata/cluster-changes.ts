@@ -102,7 +102,7 @@ export class ClusterChanges {
     if (offline.length > 0)
       this.#logger.warn(
         described(offline),
-        'nobody can lead these partitions until one of their in-sync replicas is back, or all of them after a power cut',
+        'nobody can lead these partitions until one of their in-sync replicas is back, or two of them after a power cut (all, for topics without sync)',
       )
   }
 }

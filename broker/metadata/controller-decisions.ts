@@ -1,7 +1,7 @@
 /**
  * Decides what the controller changes in the states of partitions, as a pure function of the image.
  *
- * Three words describe a replica:
+ * Four words describe a replica:
  *
  * - A member of the ISR is *current* if its broker is alive and had registered before `isrRevision`, the last revision
  *   at which all members were certainly in sync. A broker that registered later was restarted, and may have lost
@@ -9,11 +9,14 @@
  * - A member of the ISR is *complete* if its broker vouches that it has lost nothing since `isrRevision`.
  * - An eligible replica (eligible-replicas.ts) is complete if its broker vouches for the time since that replica was in
  *   sync.
+ * - Either is *synced* if its log has `flush.messages=1`, and its broker vouches for the acknowledged records of such logs.
+ *   That survives a power cut.
  *
  *   leader current                        stays; members that are not current leave the ISR (same leader epoch)
  *   leader not current, or shutting down  the first current member in assignment order leads, at leader epoch + 1
- *   no current member                     the first complete one leads, or else the first complete eligible replica. Once
- *                                         all of these are back and none is complete, the one whose log goes furthest
+ *   no current member                     the first complete one leads, or else the first complete eligible replica.
+ *   none of these is complete             the one whose log goes furthest, once all are back. If one is synced, it is
+ *                                         enough that two are back, or all but one
  *   all of these are outdated             once all replicas are back, the one whose log goes furthest
  *   no such member                        leader -1, ISR kept: a member that returns leads. Only where the topic says
  *                                         unclean.leader.election.enable=true does any live replica lead, one that was in
@@ -39,6 +42,7 @@ import type {
   TopicImage,
 } from './image.ts'
 import type { PartitionState } from './keys.ts'
+import { countNodes } from './nodes.ts'
 import { hasReplica, isIncomplete, isOutdated } from './unavailable-replicas.ts'
 
 export interface Decision {
@@ -200,6 +204,7 @@ interface Replicas {
   readonly isOld: (id: number) => boolean
   /** Where the replica's log ends, if its broker has registered that. */
   readonly logEnd: (id: number) => LogEnd | undefined
+  readonly nodesOf: (ids: readonly number[]) => number
 }
 
 function replicasOf(image: MetadataImage, topicId: string, partition: PartitionImage): Replicas {
@@ -209,6 +214,7 @@ function replicasOf(image: MetadataImage, topicId: string, partition: PartitionI
     isIntact: (id) => !isIncomplete(image.brokers.get(id), topicId, partition.index),
     isOld: (id) => isOutdated(image.brokers.get(id), topicId, partition.index),
     logEnd: (id) => image.brokers.get(id)?.logEnds?.get(topicId)?.get(partition.index),
+    nodesOf: (ids) => countNodes(ids, image.brokers),
   }
 }
 
@@ -269,39 +275,41 @@ function nextState(
 }
 
 /**
- * Elects the furthest log if no replica can vouch for its own. `holding` has the in-sync and eligible replicas that are
- * back with their own logs. Returns undefined while a replica that is away, or a log end that is unknown, could matter.
+ * Elects the furthest log if no replica is complete. `holding` has the in-sync and eligible replicas that are back with
+ * their own logs. Returns undefined while a replica that is away, or a log end that is unknown, could matter.
  */
 function byLogEnds(
   partition: PartitionImage,
-  { broker, isMissing, isOld, logEnd }: Replicas,
+  { broker, isMissing, isOld, logEnd, nodesOf }: Replicas,
   holding: readonly number[],
 ): PartitionState | undefined {
   const { replicas } = partition
-  const holders = [...holdersOf(partition).keys()]
-  const isBack = (id: number): boolean => broker(id) !== undefined
-  const elect = (ids: readonly number[]): PartitionState => {
-    const leader = furthest(ids, logEnd)
-    // The other replicas may lack records that this one has.
-    return { ...withNewLeader(partition, leader, [leader]), eligible: NONE_ELIGIBLE }
+  const holders = holdersOf(partition)
+  const isAway = (id: number): boolean => broker(id) === undefined
+  const away = [...holders.keys()].filter(isAway)
+  const elect = (ids: readonly number[], isWorse: (id: number) => boolean): PartitionState => {
+    const inOrder = replicas.filter((id) => ids.includes(id))
+    const leader = furthest([...inOrder.filter((id) => !isWorse(id)), ...inOrder.filter(isWorse)], logEnd)
+    return withNewLeader(partition, leader, [leader])
   }
-  if (!holders.every(isBack)) return undefined
-  if (holding.length > 0) {
-    if (holding.length > 1 && holding.some((id) => !logEnd(id) && broker(id)!.hasMoreLogEnds))
-      return undefined
-    const members = preferably(
-      holding,
-      holding.filter((id) => !broker(id)!.shuttingDown),
-    )
-    return elect(replicas.filter((id) => members.includes(id)))
+  if (holding.length === 0) {
+    if (!holders.keys().some(isOld) || away.length > 0 || replicas.some(isAway)) return undefined
+    // A replica that fell behind, or was stopped first, may have more than the older copy.
+    const withLogs = replicas.filter((id) => !isMissing(id))
+    const isKnown = withLogs.length === 1 || (withLogs.length > 1 && withLogs.every(logEnd))
+    return isKnown ? { ...elect(withLogs, isOld), eligible: NONE_ELIGIBLE } : undefined
   }
-  if (!holders.some(isOld) || !replicas.every(isBack)) return undefined
-  // A replica that fell behind, or was stopped first, may have more than the older copy. Among equals it wins.
-  const withLogs = replicas
-    .filter((id) => !isMissing(id))
-    .toSorted((a, b) => Number(isOld(a)) - Number(isOld(b)))
-  const isKnown = withLogs.length === 1 || (withLogs.length > 1 && withLogs.every((id) => logEnd(id)))
-  return isKnown ? elect(withLogs) : undefined
+  const elected = elect(holding, (id) => broker(id)!.shuttingDown)
+  const isSynced = (id: number): boolean =>
+    logEnd(id)?.isSynced === true && (broker(id)!.syncedSince ?? Infinity) <= holders.get(id)!
+  // One synced replica would do, but it may be an older copy that nobody has noticed. So a second one must be back, unless
+  // that needs every machine.
+  const areEnough = nodesOf(holding) > 1 || nodesOf(away) <= 1
+  if (holding.some(isSynced) && holding.every(logEnd) && areEnough) return elected
+  const isEndToCome = (id: number): boolean => !logEnd(id) && broker(id)!.hasMoreLogEnds === true
+  if (away.length > 0 || (holding.length > 1 && holding.some(isEndToCome))) return undefined
+  // The other replicas may lack records that this one has.
+  return { ...elected, eligible: NONE_ELIGIBLE }
 }
 
 export function isCurrent(broker: BrokerRegistration | undefined, partition: PartitionImage): boolean {

@@ -436,6 +436,7 @@ function brokerImage(
     ...(value.incompleteReplicas && { incompleteReplicas: value.incompleteReplicas }),
     ...(value.outdatedReplicas && { outdatedReplicas: value.outdatedReplicas }),
     completeSince: completeSince ?? epoch,
+    ...(value.syncedSince !== undefined && { syncedSince: value.syncedSince }),
     ...(logEnds !== undefined && { logEnds }),
     ...(value.hasMoreLogEnds && { hasMoreLogEnds: true }),
     ...(value.stalled && { stalled: true }),

@@ -20,6 +20,8 @@ export interface Endpoint {
 export interface LogEnd {
   readonly epoch: number
   readonly offset: number
+  /** Present if the log has `flush.messages=1`, so that its broker's `syncedSince` applies to it. */
+  readonly isSynced?: true
 }
 
 /** By topic id and partition index. */
@@ -63,6 +65,8 @@ export interface BrokerRegistration {
    * registration's own epoch.
    */
   readonly completeSince: number
+  /** Like `completeSince`, but only for the acknowledged records of synced logs. Absent if the broker cannot vouch for them. */
+  readonly syncedSince?: number | undefined
   /** The broker's logs reach at least this far. Only present for logs on whose ends an election may depend. */
   readonly logEnds?: LogEnds
   /** Present if `logEnds` has no room for all of them. The others follow. */

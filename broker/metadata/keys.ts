@@ -3,7 +3,7 @@
  * the others mean what Kafka's users expect.
  *
  * Fields that znodes do not have: `node`, `shutting_down`, `short_of_space`, `stalled`, `offline_replicas`, `missing_replicas`,
- * `incomplete_replicas`, `outdated_replicas`, `complete_since`, `log_ends`, `more_log_ends`, `topic_keys`, `can_drain`,
+ * `incomplete_replicas`, `outdated_replicas`, `complete_since`, `synced_since`, `log_ends`, `more_log_ends`, `topic_keys`, `can_drain`,
  * `share_groups` and `missing_keys` of a broker; `isr_revision` and `eligible` of a partition's state.
  */
 import type { AclResource } from '../../common/protocol/acl-codes.ts'
@@ -125,6 +125,7 @@ export interface BrokerValue extends Pick<
   | 'missingReplicas'
   | 'incompleteReplicas'
   | 'outdatedReplicas'
+  | 'syncedSince'
   | 'logEnds'
   | 'hasMoreLogEnds'
   | 'missingKeys'
@@ -161,6 +162,7 @@ export function encodeBroker(broker: BrokerValue): string {
     }),
     ...(broker.outdatedReplicas?.size && { outdated_replicas: encodeReplicas(broker.outdatedReplicas) }),
     ...(completeSince === undefined ? {} : { complete_since: completeSince }),
+    ...(broker.syncedSince !== undefined && { synced_since: broker.syncedSince }),
     ...(logEnds === undefined || logEnds.size === 0 ? {} : { log_ends: encodeLogEnds(logEnds) }),
     ...(broker.hasMoreLogEnds && { more_log_ends: true }),
     // Release 0.6 uses these features only with brokers that say so.
@@ -188,6 +190,7 @@ export function decodeBroker(text: string): BrokerValue {
     }),
     ...('outdated_replicas' in value && { outdatedReplicas: decodeReplicas(value, 'outdated_replicas') }),
     completeSince: typeof value['complete_since'] === 'number' ? value['complete_since'] : undefined,
+    ...(typeof value['synced_since'] === 'number' && { syncedSince: value['synced_since'] }),
     ...(value['log_ends'] === undefined ? {} : { logEnds: decodeLogEnds(value['log_ends']) }),
     ...(value['more_log_ends'] === true && { hasMoreLogEnds: true }),
     ...(value['missing_keys'] !== undefined && { missingKeys: decodeMissingKeys(value['missing_keys']) }),
@@ -219,11 +222,17 @@ function decodeReplicas(broker: Readonly<Record<string, unknown>>, field: string
   )
 }
 
+/** An end is [epoch, offset]. A synced log has a 1 after these. */
 function encodeLogEnds(logEnds: LogEnds): Record<string, Record<string, number[]>> {
   return Object.fromEntries(
     [...logEnds].map(([topicId, ends]) => [
       topicId,
-      Object.fromEntries([...ends].map(([index, { epoch, offset }]) => [String(index), [epoch, offset]])),
+      Object.fromEntries(
+        [...ends].map(([index, { epoch, offset, isSynced }]) => [
+          String(index),
+          isSynced ? [epoch, offset, 1] : [epoch, offset],
+        ]),
+      ),
     ]),
   )
 }
@@ -234,8 +243,15 @@ function decodeLogEnds(value: unknown): LogEnds {
       topicId,
       new Map(
         Object.entries(object(ends, topicId)).map(([index, end]): [number, LogEnd] => {
-          const [epoch, offset] = array(end, `log_ends ${topicId} ${index}`)
-          return [Number(index), { epoch: integer(epoch, 'epoch'), offset: integer(offset, 'offset') }]
+          const [epoch, offset, synced] = array(end, `log_ends ${topicId} ${index}`)
+          return [
+            Number(index),
+            {
+              epoch: integer(epoch, 'epoch'),
+              offset: integer(offset, 'offset'),
+              ...(synced === 1 && { isSynced: true }),
+            },
+          ]
         }),
       ),
     ]),

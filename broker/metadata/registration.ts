@@ -33,6 +33,7 @@ export interface BrokerIdentity {
   readonly outdatedReplicas?: ReplicaSet
   /** As known at the first registration. undefined: since that registration. */
   readonly completeSince?: number | undefined
+  readonly syncedSince?: number | undefined
   readonly logEnds?: LogEnds
   readonly hasMoreLogEnds?: boolean
 }

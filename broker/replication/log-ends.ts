@@ -107,7 +107,8 @@ export class LogEndsReport {
 }
 
 function endOf(log: PartitionLog): LogEnd {
-  return { epoch: log.latestEpoch, offset: log.logEndOffset }
+  const isSynced = log.topicConfig.get('flush.messages') === 1
+  return { epoch: log.latestEpoch, offset: log.logEndOffset, ...(isSynced && { isSynced }) }
 }
 
 function countOf(logEnds: LogEnds): number {

@@ -9,6 +9,8 @@ import { holdersOf } from '../metadata/eligible-replicas.ts'
 import type { KnownDirectory } from '../metadata/known-directories.ts'
 import type { ReplicaSet } from '../metadata/unavailable-replicas.ts'
 import type { LogManager } from '../storage/directories/log-manager.ts'
+import { partitionDirectoryName } from '../storage/file-names.ts'
+import type { PartitionLog } from '../storage/log/partition-log.ts'
 import { ReplicasByTopic } from './unavailable-replicas.ts'
 
 export type Gap = NonNullable<KnownDirectory['gap']>
@@ -16,7 +18,7 @@ export type Gap = NonNullable<KnownDirectory['gap']>
 interface OutdatedReplicasOptions {
   readonly brokerId: number
   readonly metadata: Pick<ClusterMetadata, 'image' | 'registration'>
-  readonly logs: Pick<LogManager, 'get' | 'distrust'>
+  readonly logs: Pick<LogManager, 'get' | 'logs' | 'distrust'>
   readonly logger: Logger
 }
 
@@ -40,27 +42,27 @@ export class OutdatedReplicas {
 
   /** Call this before the broker registers. `gaps` has the paths of log directories as keys. */
   async find(gaps: ReadonlyMap<string, Gap>): Promise<void> {
+    if (gaps.size === 0) return
     const { brokerId, metadata, logs, logger } = this.#options
+    const { topics, unreadableTopics } = metadata.image
     const distrusted = new Set<string>()
     const alone: string[] = []
-    for (const { id, name, partitions } of gaps.size > 0 ? metadata.image.topics.values() : []) {
+    for (const { id, name, partitions } of topics.values()) {
       for (const partition of partitions.filter(({ replicas }) => replicas.includes(brokerId))) {
         const log = logs.get(name, partition.index)
         const holders = holdersOf(partition)
         const heldAt = holders.get(brokerId)
-        const [path] =
-          [...gaps].find(([directory, [from, to]]) => {
-            // A log that is in no directory may be younger than the copy.
-            const isHere =
-              log?.topicId === id ? log.directory === `${directory}/${name}-${partition.index}` : from === 0
-            return isHere && (heldAt === undefined ? from === 0 : heldAt >= from && heldAt < to)
-          }) ?? []
+        const path = directoryThatLacks(gaps, log?.topicId === id ? log : undefined, heldAt)
         if (path === undefined) continue
         this.#replicas.add(id, partition.index)
         if (heldAt === undefined) continue
         distrusted.add(path)
         if (holders.size === 1) alone.push(`${name}-${partition.index}`)
       }
+    }
+    for (const log of logs.logs()) {
+      if (unreadableTopics.has(log.topic) && directoryThatLacks(gaps, log, undefined) !== undefined)
+        this.#replicas.add(log.topicId, log.partition)
     }
     for (const path of distrusted) await logs.distrust(path)
     if (alone.length === 0) return
@@ -94,4 +96,21 @@ export class OutdatedReplicas {
     void metadata.registration?.setOutdatedReplicas(this.all)
     if (this.isEmpty) logger.info({}, 'all replicas from the older copy are in sync again')
   }
+}
+
+/** `heldAt` is the last revision at which the replica was certainly in sync, if it still counts. */
+function directoryThatLacks(
+  gaps: ReadonlyMap<string, Gap>,
+  log: PartitionLog | undefined,
+  heldAt: number | undefined,
+): string | undefined {
+  for (const [path, [from, to]] of gaps) {
+    const isOlderCopy = from === 0
+    // A log that is in no directory may be younger than the copy.
+    const isHere = log
+      ? log.directory === `${path}/${partitionDirectoryName(log.topic, log.partition)}`
+      : isOlderCopy
+    if (isHere && (heldAt === undefined ? isOlderCopy : heldAt >= from && heldAt < to)) return path
+  }
+  return undefined
 }

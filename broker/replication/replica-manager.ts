@@ -163,6 +163,7 @@ export class ReplicaManager {
     this.#missing = new MissingReplicas({
       brokerId,
       logs,
+      config,
       logger: this.#logger,
       changed: (replicas) => void metadata.registration?.setMissingReplicas(replicas),
     })

@@ -2,6 +2,7 @@
  * Replicas that the quorum has assigned to this broker, but that are not here: offline replicas, whose log directory failed,
  * and missing replicas, whose records are lost.
  */
+import type { Config } from '../config/config.ts'
 import type { MetadataImage, TopicImage, PartitionImage } from '../metadata/image.ts'
 import type { ReplicaSet } from '../metadata/unavailable-replicas.ts'
 import type { LogManager } from '../storage/directories/log-manager.ts'
@@ -74,6 +75,7 @@ export class OfflineReplicas {
 interface MissingReplicasOptions {
   readonly brokerId: number
   readonly logs: LogManager
+  readonly config: Pick<Config, 'topic'>
   readonly logger: Logger
   /** Called with the replicas that are still missing, after each change. */
   readonly changed: (replicas: ReplicaSet) => void
@@ -87,8 +89,8 @@ interface MissingReplicasOptions {
  * had a record. So the broker reports them as missing in its registration, and the controller does not elect them
  * (controller-decisions.ts). The broker creates them again only when the other replicas have gone on without them.
  *
- * A replica that never existed here is not missing. If no log directory can have lost anything since the ISR was
- * decided, the topic is just new.
+ * A replica that never existed here is not missing. If no log directory can have lost an acknowledged record of it
+ * since the ISR was decided, the topic is just new.
  */
 export class MissingReplicas {
   readonly #options: MissingReplicasOptions
@@ -100,10 +102,11 @@ export class MissingReplicas {
 
   /** Called before the broker registers. `offline` has the replicas that are probably in directories that failed. */
   lookFor(image: MetadataImage, offline: ReplicaSet): ReplicaSet {
-    const { brokerId, logs, logger } = this.#options
-    const completeSince = logs.completeSince() ?? Infinity
+    const { brokerId, logs, config, logger } = this.#options
     const names: string[] = []
-    for (const { id, name, partitions } of image.topics.values()) {
+    for (const { id, name, partitions, configs } of image.topics.values()) {
+      const isSynced = config.topic(configs).get('flush.messages') === 1
+      const completeSince = (isSynced ? logs.syncedSince() : logs.completeSince()) ?? Infinity
       for (const partition of partitions) {
         const { index, replicas, isrRevision } = partition
         const isMember = replicas.includes(brokerId) && this.#mayBeInSync(partition)

@@ -92,7 +92,15 @@ test('each release reads the partition states and broker registrations of the ot
   const offers = { canDrain: true, hasShareGroups: true, hasTopicKeys: true }
   expect(past.decodeBroker(present.encodeBroker(broker))).toEqual({ ...broker, ...offers })
   expect(present.decodeBroker(past.encodeBroker({ ...broker, ...offers }))).toEqual(broker)
-  const later = { ...broker, outdatedReplicas: broker.missingReplicas, hasMoreLogEnds: true }
+  const logEnds = new Map([['topic-id', new Map([[0, { epoch: 1, offset: 5, isSynced: true as const }]])]])
+  const later = {
+    ...broker,
+    logEnds,
+    syncedSince: 2,
+    outdatedReplicas: broker.missingReplicas,
+    hasMoreLogEnds: true,
+  }
+  expect(present.decodeBroker(present.encodeBroker(later))).toEqual(later)
   expect(past.decodeBroker(present.encodeBroker(later))).toEqual({ ...broker, ...offers })
   expect(past.meaningOf(present.generationsKey(1))).toBeUndefined()
 })

@@ -20,7 +20,12 @@ export const ROT_SETTINGS = {
   'log.flush.offset.checkpoint.interval.ms': '1000',
 }
 /** Other faults that could destroy the good copies. */
-export const NOT_WITH_ROT = ['damaged byte', 'power cut everywhere']
+export const NOT_WITH_ROT = [
+  'damaged byte',
+  'power cut everywhere',
+  'power cut everywhere and one stays off',
+  'older copy while all are down',
+]
 
 /** The bytes of a batch before its checksum. */
 const UNCOVERED_BYTES = 17

@@ -3,6 +3,7 @@ import { isCurrent } from '../../broker/metadata/controller-decisions.ts'
 import type { PartitionImage } from '../../broker/metadata/image.ts'
 import { isReassigned } from '../../broker/metadata/reassignment.ts'
 import { Client } from './client.ts'
+import type { Ground } from './fault.ts'
 import { Faults } from './faults.ts'
 import { DeadProcessError } from './simulated-process.ts'
 import { SimulatedBroker } from './simulated-broker.ts'
@@ -21,6 +22,7 @@ import { World } from './world.ts'
 const NODES = [1, 2, 3]
 export const START_LIMIT_MS = 30_000
 const CHECK_MS = 200
+const NO_SYNC = '9223372036854775807'
 
 const SETTINGS: Readonly<Record<string, string>> = {
   'default.replication.factor': String(REPLICATION_FACTOR),
@@ -70,6 +72,7 @@ export class Cluster {
 
   /** `processes`: the number of brokers on each node. With `mirroredBy`, this is a second cluster in that one's world. */
   constructor(seed: number, processes = 1, mirroredBy?: Cluster) {
+    this.isDurable = seed % 4 !== 0
     this.world = mirroredBy?.world ?? new World(seed)
     this.story = mirroredBy?.story ?? new Story(this.world)
     this.network = new SimulatedNetwork(this.world)
@@ -96,6 +99,15 @@ export class Cluster {
     checkPartitions(story)
     const addresses = new Map(this.brokers.map(({ id, address }) => [id, address]))
     this.client = new Client(world, network, addresses)
+  }
+
+  /** Whether brokers that start acknowledge only what is on disk. Every fourth seed turns that off. */
+  get isDurable(): boolean {
+    return this.settings['log.flush.interval.messages'] === '1'
+  }
+
+  set isDurable(isOn: boolean) {
+    this.settings['log.flush.interval.messages'] = isOn ? '1' : NO_SYNC
   }
 
   /** The world, story and client that further clients need. */
@@ -144,7 +156,7 @@ export class Cluster {
   }
 
   /** Begins faults with these names. None of them may lose an acknowledged record. */
-  faults(only: readonly string[]): Faults {
+  faults(only: readonly string[], progress: Ground['progress'] = () => []): Faults {
     const { world, network, quorum, brokers, story, bucket } = this
     const ground = { world, network, quorum, brokers, story, bucket }
     const faults = new Faults({
@@ -153,6 +165,9 @@ export class Cluster {
       isWhole: () => this.isWhole(),
       holdsAlone: () => false,
       powerWentEverywhere() {},
+      diskWentBack() {},
+      isDurable: this.isDurable,
+      progress,
     })
     faults.start()
     return faults

@@ -27,6 +27,9 @@ test.each([
     story,
     holdsAlone: () => false,
     powerWentEverywhere: () => {},
+    diskWentBack: () => {},
+    isDurable: true,
+    progress: () => [],
   }
   const begun = diskFaults(ground)
     .find(({ name }) => name === 'damaged byte')!

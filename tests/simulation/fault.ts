@@ -6,6 +6,8 @@ import type { SimulatedQuorum } from './simulated-quorum.ts'
 import type { Story } from './story.ts'
 import type { World } from './world.ts'
 
+const LOOK_AGAIN_MS = 100
+
 /** What faults act on. */
 export interface Ground {
   readonly world: World
@@ -17,6 +19,12 @@ export interface Ground {
   readonly holdsAlone: (broker: SimulatedBroker) => boolean
   /** Call this when all machines have lost power. Records that no disk held are gone from then on. */
   readonly powerWentEverywhere: () => void
+  /** Call this when a disk has returned to an older copy while all are down. Records that only it held are gone. */
+  readonly diskWentBack: (broker: SimulatedBroker) => void
+  /** Whether brokers acknowledge only what is on disk. */
+  readonly isDurable: boolean
+  /** Counts what clients have got done, by kind of work. Each count grows while the cluster serves. */
+  readonly progress: () => readonly number[]
 }
 
 /** A fault that has begun. */
@@ -42,6 +50,10 @@ export interface Fault {
 /** Mostly short, sometimes longer than the broker session and `replica.lag.time.max.ms`. */
 export function durationMs({ world: { random } }: Ground): number {
   return random() < 0.7 ? between(random, 50, 4_000) : between(random, 4_000, 20_000)
+}
+
+export async function until({ world }: Ground, condition: () => boolean): Promise<void> {
+  while (!condition()) await world.sleep(LOOK_AGAIN_MS)
 }
 
 export function runningOne(

@@ -4,6 +4,7 @@ import { diskFaults } from './disk-faults.ts'
 import type { Fault, Ground } from './fault.ts'
 import { machineFaults } from './machine-faults.ts'
 import { networkFaults } from './network-faults.ts'
+import { olderCopyFaults } from './older-copies.ts'
 import { processFaults } from './process-faults.ts'
 import { quorumFaults } from './quorum-faults.ts'
 import { between, pick } from './random.ts'
@@ -41,6 +42,7 @@ export class Faults {
       ...processFaults(options),
       ...machineFaults(options),
       ...diskFaults(options),
+      ...olderCopyFaults(options),
       ...networkFaults(options),
       ...quorumFaults(options),
       ...(options.bucket?.faults(options) ?? []),

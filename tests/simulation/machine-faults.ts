@@ -1,5 +1,7 @@
 /** Machines that lose power, at once or after a while of other trouble. */
-import { type Begun, durationMs, type Fault, type Ground } from './fault.ts'
+import { isCurrent } from '../../broker/metadata/controller-decisions.ts'
+import { holdersOf } from '../../broker/metadata/eligible-replicas.ts'
+import { type Begun, durationMs, type Fault, type Ground, until } from './fault.ts'
 import { cutFromBrokers } from './network-faults.ts'
 import { between, pick } from './random.ts'
 import type { SimulatedBroker } from './simulated-broker.ts'
@@ -7,6 +9,7 @@ import type { SimulatedBroker } from './simulated-broker.ts'
 /** From less than `replica.lag.time.max.ms` to more. */
 const IN_TROUBLE_MS = { least: 1_000, most: 9_000 }
 const DARK_MS = { least: 100, most: 5_000 }
+const SERVED_WITHIN_MS = 90_000
 
 export function machineFaults(ground: Ground): readonly Fault[] {
   return [
@@ -17,6 +20,12 @@ export function machineFaults(ground: Ground): readonly Fault[] {
       weight: 3,
       harm: 'machines',
       begin: (victims) => cutAllPower(ground, victims),
+    },
+    {
+      name: 'power cut everywhere and one stays off',
+      weight: 4,
+      harm: 'machines',
+      begin: (victims) => (ground.isDurable ? leaveOneOff(ground, victims) : undefined),
     },
   ]
 }
@@ -40,6 +49,53 @@ function cutAllPower(ground: Ground, victims: readonly SimulatedBroker[]): Begun
       for (const broker of victims) world.after(between(world.random, 0, DARK_MS.most), () => broker.start())
     },
   }
+}
+
+/** Cuts the power of all machines. One of them stays off until the others serve all partitions and clients again. */
+function leaveOneOff(ground: Ground, victims: readonly SimulatedBroker[]): Begun {
+  const { world, story, progress } = ground
+  const { machine: off, node } = pick(world.random, victims)
+  const cut = cutAllPower(
+    ground,
+    victims.filter((broker) => !off.includes(broker)),
+  )
+  off[0]!.cutPower()
+  const awaitService = async (): Promise<void> => {
+    const cancel = world.after(SERVED_WITHIN_MS, () =>
+      story.violation(
+        `two machines do not serve: [${unserved(ground, off).join()}], progress ${progress().join()}`,
+      ),
+    )
+    await until(ground, () => unserved(ground, off).length === 0)
+    // Work that had not begun may need a topic that two machines cannot create.
+    const before = progress()
+    await until(ground, () => progress().every((count, at) => count > before[at]! || before[at] === 0))
+    cancel()
+    story.tell('FAULT', `two machines serve, and node ${node} starts`)
+    off[0]!.start()
+  }
+  return {
+    ...cut,
+    what: `power cut everywhere, and node ${node} stays off`,
+    mend: () => {
+      cut.mend()
+      void awaitService()
+    },
+  }
+}
+
+/** Names the partitions that are not in sync on all machines that run, unless only those that are `off` had their records. */
+function unserved({ quorum }: Ground, off: readonly SimulatedBroker[]): string[] {
+  const { topics, brokers } = quorum.image
+  const isOn = (id: number): boolean => !off.some((broker) => broker.id === id)
+  return [...topics.values()].flatMap(({ name, partitions }) =>
+    partitions.flatMap((partition) => {
+      const { index, leader, isr, replicas } = partition
+      const isInSync = (id: number): boolean => isr.includes(id) && isCurrent(brokers.get(id), partition)
+      const isServed = leader !== -1 && isr.every(isOn) && replicas.filter(isOn).every(isInSync)
+      return isServed || !holdersOf(partition).keys().some(isOn) ? [] : `${name}-${index}`
+    }),
+  )
 }
 
 /** An operator finds a sick machine and resets it. The machine is well when it is back. */

@@ -1,5 +1,5 @@
 /**
- * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--processes B] [--work W] [--faults F] [--durable] [--bucket] [--rot] [--mistakes] [--mirror] [--removals] [--queues] [--story] [--plant BUG]`
+ * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--processes B] [--work W] [--faults F] [--[no-]durable] [--bucket] [--rot] [--mistakes] [--mirror] [--removals] [--queues] [--story] [--plant BUG]`
  * runs simulations with the seeds N, N+1, … The exit code is 1 if a run found a violation. The last line of the output
  * is then a command that repeats the first such run exactly.
  */
@@ -70,7 +70,8 @@ const program = new Command('npm run sim --')
       Object.keys(PLANTS),
     ),
   )
-  .option('--durable', 'set log.flush.interval.messages=1 with every seed, not only with every third')
+  .option('--durable', 'sync before each acknowledgement with every seed; otherwise every fourth does not')
+  .option('--no-durable', 'sync before an acknowledgement with no seed')
   .option('--rot', 'flip bytes of old segments on the disk of one broker, too')
   .option('--bucket', 'keep a backup in a bucket that has faults, too')
   .option(
@@ -138,7 +139,7 @@ if (failed.length > 0) {
   const { seconds, partitions, processes, work, faults } = options
   const several = processes === 1 ? '' : ` --processes ${processes}`
   const only = faults === undefined ? '' : ` --faults '${faults.join()}'`
-  const durable = options.durable === true ? ' --durable' : ''
+  const durable = options.durable === undefined ? '' : options.durable ? ' --durable' : ' --no-durable'
   const bucket = (['mirror', 'removals', 'mistakes', 'queues', 'bucket', 'rot'] as const)
     .map((kind) => (options[kind] ? ` --${kind}` : ''))
     .join('')

@@ -285,3 +285,19 @@ test(
     }),
   TIMEOUT_MS,
 )
+
+test(
+  'an older copy is noticed for a topic whose value cannot be read at the start',
+  () =>
+    scene.play(LENIENT, async () => {
+      const putBack = await copyAndGoOn()
+      await scene.stop(1, 2, 3)
+      putBack()
+      const mend = scene.quorum.damage('/brokers/topics/t', '{')
+      await scene.serve(3, 2, 1)
+      await scene.world.sleep(5_000)
+      mend()
+      expect(await scene.ends()).toEqual([700, 700, 700])
+    }),
+  TIMEOUT_MS,
+)

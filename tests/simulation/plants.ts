@@ -9,6 +9,8 @@ import { SharePartition } from '../../broker/coordinator/shares/share-partition.
 import { topicKey } from '../../broker/metadata/keys.ts'
 import { BatchView } from '../../common/protocol/record-batch.ts'
 import { Leadership } from '../../broker/replication/leadership.ts'
+import { OutdatedReplicas } from '../../broker/replication/outdated-replicas.ts'
+import { LogManager } from '../../broker/storage/directories/log-manager.ts'
 import { Partition } from '../../broker/replication/partition.ts'
 import { appendInfo, PartitionLog } from '../../broker/storage/log/partition-log.ts'
 import { Journal } from '../../broker/storage/log/journal.ts'
@@ -119,6 +121,16 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
       if (log.unsyncedBytes() > 0) log.copy()?.synced()
     })
   },
+  /** An older copy leads, and the other replicas truncate. */
+  'a disk vouches for itself': () => {
+    replace(OutdatedReplicas.prototype, 'find', () => () => Promise.resolve())
+    replace(LogManager.prototype, 'distrust', () => () => Promise.resolve())
+  },
+  /** The same, but only where the older copy alone was in sync. */
+  'an older copy is only distrusted': () =>
+    replace(OutdatedReplicas.prototype, 'find', () => () => Promise.resolve()),
+  /** Partitions wait for a machine that stays off. */
+  'no log counts as synced': () => replace(LogManager.prototype, 'syncedSince', () => () => undefined),
   /** A member that has lost its partitions goes on committing their offsets. */
   'members of any generation commit': () => {
     replace(ClassicGroup.prototype, 'step', (step) => {

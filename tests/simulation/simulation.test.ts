@@ -41,7 +41,16 @@ test(
 test(
   'a power cut of all machines loses no record that one disk has, also with min.insync.replicas=1',
   async () => {
-    const report = await simulate('records', '--seed', '1', '--runs', '4', '--faults', 'power cut everywhere')
+    const report = await simulate(
+      'records',
+      '--seed',
+      '1',
+      '--runs',
+      '4',
+      '--no-durable',
+      '--faults',
+      'power cut everywhere',
+    )
     expect(report.match(/: ok, /g)).toHaveLength(4)
   },
   TIMEOUT_MS,
@@ -57,6 +66,44 @@ test(
     await expect(planted).rejects.toThrow(
       /^ {2}at [\d.]+ s: .*(LOST|acknowledged as|read as|out of range|end is told as|ends at)/m,
     )
+  },
+  TIMEOUT_MS,
+)
+
+test(
+  'after a power cut of all machines, two of them serve records, groups and transactions, and lose nothing',
+  async () => {
+    const options = [
+      '--seed',
+      '1',
+      '--seconds',
+      '20',
+      '--durable',
+      '--faults',
+      'power cut everywhere and one stays off',
+    ]
+    const report = await simulate('records,groups,copies', ...options, '--runs', '2', '--story')
+    expect(report).toContain('FAULT: two machines serve')
+    const planted = simulate('records', ...options, '--runs', '20', '--plant', 'no log counts as synced')
+    await expect(planted).rejects.toThrow(/^ {2}at [\d.]+ s: two machines do not serve/m)
+  },
+  TIMEOUT_MS,
+)
+
+test(
+  'a disk that returns to an older copy costs no record that another replica has',
+  async () => {
+    const options = ['--seed', '1', '--seconds', '30', '--faults', 'older copy,older copy while all are down']
+    const report = await simulate('records,groups,copies', ...options, '--runs', '2', '--story')
+    expect(report).toContain('the log directory is an older copy')
+    for (const plant of ['a disk vouches for itself', 'an older copy is only distrusted'].slice(
+      0,
+      isSoak ? 2 : 1,
+    )) {
+      await expect(simulate('records', ...options, '--runs', '200', '--plant', plant)).rejects.toThrow(
+        /^ {2}at [\d.]+ s: .*(LOST|acknowledged as|read as|out of range|end is told as|ends at)/m,
+      )
+    }
   },
   TIMEOUT_MS,
 )

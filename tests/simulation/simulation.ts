@@ -46,7 +46,7 @@ export interface SimulationOptions {
   readonly processes?: number
   /** What clients do. Default: the seed decides. */
   readonly work?: ReadonlySet<Work> | undefined
-  /** Whether brokers acknowledge only what is on disk. Default: with every third seed. */
+  /** Whether brokers acknowledge only what is on disk. Default: as the seed says. */
   readonly isDurable?: boolean | undefined
   /** Whether brokers keep a backup in a bucket. */
   readonly hasBucket?: boolean | undefined
@@ -78,7 +78,6 @@ export class Simulation extends Cluster {
   readonly #options: SimulationOptions
   readonly #operator: Operator
   readonly #work: ReadonlySet<Work>
-  readonly #isDurable: boolean
   /** When a log last moved to another directory of its broker, keyed by broker. */
   readonly #movedMs = new Map<number, number>()
   readonly #backup: BackupCheck | undefined
@@ -92,8 +91,7 @@ export class Simulation extends Cluster {
     this.#operator = new Operator({ ...this.ground, nodes: this.nodes })
     const { random } = this.world
     this.#work = options.work ?? new Set(random() < 0.5 ? WORK : ['records', 'keys'])
-    this.#isDurable = options.isDurable ?? options.seed % 3 === 0
-    if (this.#isDurable) this.settings['log.flush.interval.messages'] = '1'
+    if (options.isDurable !== undefined) this.isDurable = options.isDurable
     if (options.hasRot === true) Object.assign(this.settings, ROT_SETTINGS)
     if (options.hasBucket === true) {
       Object.assign(this.settings, BUCKET_SETTINGS)
@@ -118,7 +116,7 @@ export class Simulation extends Cluster {
   /** Resolves with the result. A run that does not end in time counts as a violation. */
   async run(): Promise<SimulationResult> {
     const { world, network, quorum, brokers, story } = this
-    const mayTear = !this.#isDurable && (this.#work.has('groups') || this.#work.has('copies'))
+    const mayTear = !this.isDurable && (this.#work.has('groups') || this.#work.has('copies'))
     const faults = new Faults({
       world,
       network,
@@ -128,6 +126,9 @@ export class Simulation extends Cluster {
       isWhole: () => this.isWhole(),
       holdsAlone: ({ node }) => this.#holdsAlone(node),
       powerWentEverywhere: () => this.#forgetWhatNoDiskHas(),
+      diskWentBack: ({ node }) => this.#forgetWhatOnlyHad(node),
+      isDurable: this.isDurable,
+      progress: () => this.#progress(),
       bucket: this.#backup && this.bucket,
       only: this.#options.faults,
       without: this.#options.hasRot ? NOT_WITH_ROT : mayTear ? ['power cut everywhere'] : [],
@@ -346,7 +347,7 @@ export class Simulation extends Cluster {
 
   /** After a power cut of all machines, the in-sync replica with the longest log decides which records remain. */
   #forgetWhatNoDiskHas(): void {
-    if (this.#isDurable) return
+    if (this.isDurable) return
     const { topics } = this.quorum.image
     for (const { plan, topicId, histories } of this.#present()) {
       for (const [index, history] of histories.entries()) {
@@ -355,6 +356,25 @@ export class Simulation extends Cluster {
         history.lostFrom(furthest(logs.map(wholeEnd))?.offset ?? 0)
       }
     }
+  }
+
+  /** Where only this node was in sync, the longest log of all replicas decides which records remain. */
+  #forgetWhatOnlyHad(node: number): void {
+    const { topics } = this.quorum.image
+    for (const { plan, topicId, histories } of this.#present()) {
+      if (plan.configs['min.insync.replicas'] !== '1') continue
+      for (const { index, replicas, isr } of topics.get(plan.name)?.partitions ?? []) {
+        if (!isr.every((id) => this.broker(id).node === node)) continue
+        const logs = replicas.map((id) => segmentsOn(this.broker(id), `${plan.name}-${index}`, topicId))
+        histories[index]!.lostFrom(furthest(logs.map(wholeEnd))?.offset ?? 0)
+      }
+    }
+  }
+
+  #progress(): number[] {
+    const steady = this.#present().filter(({ plan }) => plan.name === 'steady')
+    const acknowledged = steady.flatMap(({ histories }) => histories.map((each) => each.acknowledgedCount))
+    return [...acknowledged, this.#groups?.committed ?? 0, this.#copying?.copied ?? 0]
   }
 
   #present(): Incarnation[] {

@@ -9,12 +9,12 @@
  *   one   one machine has any faults, one after another or together. For example it is cut off and then loses power, and
  *         later returns without its disk. The other machines have no faults
  *   all   one fault strikes the data of several machines, once and without other faults. Either all machines lose power
- *         together, or one machine has damaged bytes while another has lost its disk
+ *         together, or one machine has damaged bytes while another has lost its disk, or one disk returns to an older
+ *         copy while all machines are down
  *
- * Acknowledged records survive every spell. The exception is a power cut of all machines, which loses the records that no
- * disk held intact. It may also tear transactions and committed offsets, so runs with these leave it out. Durable
- * runs (`log.flush.interval.messages=1`) have no such exception. If
- * `min.insync.replicas` is 1, a machine may hold the only copy of a record. The spell then spares the data of that machine.
+ * Acknowledged records survive every spell. Runs without sync have one exception: a power cut of all machines loses the
+ * records that no disk held intact. It may also tear transactions and committed offsets, so runs with these leave it out.
+ * If `min.insync.replicas` is 1, a machine may hold the only copy of a record. A spell of kind `one` then spares its data.
  *
  * Faults that take nothing from brokers may strike at any time.
  */

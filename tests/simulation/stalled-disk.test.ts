@@ -108,7 +108,10 @@ test(
 test(
   'a stall for which no write waits changes nothing',
   async () => {
-    const { longestMs, elections } = await play({ nodes: [2], configs: {} })
+    const { longestMs, elections } = await play({
+      nodes: [2],
+      configs: { 'flush.messages': '9223372036854775807' },
+    })
     expect(longestMs).toBeLessThan(1_000)
     expect(elections).toBe(0)
   },

@@ -5,6 +5,8 @@
  *   1'     registered again after the state was written
  *   1~     also registered again, after its machine lost power: it may have lost records
  *   1~7    also lost power, and its log ends at offset 7
+ *   1~s7   the same, and the log is synced
+ *   1~d7   the log is synced, but its broker vouches for that only since the state was written
  *   1<7    also registered again, with an older copy of its disk, whose log ends at offset 7
  *   1=7    has registered that its log ends at offset 7
  *   1~+    lost power, and has not registered all of its log ends yet
@@ -53,7 +55,18 @@ function brokers(text: string): Map<number, BrokerRegistration> {
           completeSince: /[~^<]/.test(word) ? epoch : 0,
           revision: epoch,
           ...(end !== undefined && {
-            logEnds: new Map([['id', new Map([[0, { epoch: 5, offset: Number(end) }]])]]),
+            logEnds: new Map([
+              [
+                'id',
+                new Map([
+                  [
+                    0,
+                    { epoch: 5, offset: Number(end), ...(/[sd]/.test(word) && { isSynced: true as const }) },
+                  ],
+                ]),
+              ],
+            ]),
+            syncedSince: word.includes('d') ? epoch : 0,
           }),
         },
       ]
@@ -144,6 +157,17 @@ test.each([
   ['the power of all was lost, and one disk has more', '1~3 2~9 3~7', '-@6 [1 2 3]', '2@7 [2]'],
   ['the power of all was lost, and two disks have the same', '1~3 2~9 3~9', '-@6 [1 2 3]', '2@7 [2]'],
   ['the power of all was lost, and one log end is still to come', '1~3 2~+ 3~7', '-@6 [1 2 3]', 'no change'],
+  ['two synced logs are back', '1~s3 2~s9', '-@6 [1 2 3]', '2@7 [2]'],
+  ['one of three synced logs is back', '2~s9', '-@6 [1 2 3]', 'no change'],
+  ['one of two synced logs is back', '2~s9', '-@6 [1 2]', '2@7 [2]'],
+  ['a synced eligible replica is back', '2~s9', '-@6 [1] + 2', '2@7 [2]'],
+  ['a synced log and a longer one are back', '1~s3 2~9', '-@6 [1 2 3]', '2@7 [2]'],
+  ['a synced log and an empty disk are back', '1^ 2~s9', '-@6 [1 2 3]', '2@7 [2]'],
+  ['a synced log and an unknown end are back', '1~ 2~s9', '-@6 [1 2 3]', 'no change'],
+  ['two logs without sync are back', '1~3 2~9', '-@6 [1 2 3]', 'no change'],
+  ['two synced logs on damaged disks are back', '1~d3 2~d9', '-@6 [1 2 3]', 'no change'],
+  ['a synced log that was not in sync is back', '3~s9', '-@6 [1]', 'no change'],
+  ['the furthest log is on a broker that shuts down', '1~3 2!~9', '-@6 [1 2]', '2@7 [2]'],
   ['an older copy is longer than a log that lost power', '1<9 2~3', '-@6 [1 2]', '2@7 [2]'],
   ['an older copy returns while the eligible replica is away', '1<9 3=9', '-@6 [1] + 2', 'no change'],
   ['an older copy alone was in sync', '1<3 2=7 3=9', '-@6 [1]', '3@7 [3]'],

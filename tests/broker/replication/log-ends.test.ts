@@ -40,7 +40,7 @@ test.each([
   ['when the state cannot be read', imageWith({ isr: [], unreadableAt: 102 }), undefined],
   ['when the topic cannot be read', { ...EMPTY_IMAGE, unreadableTopics: new Set(['events']) }, undefined],
 ])('a broker registers the end of its log %s', (_when, image, completeSince) => {
-  expect(registered(image, completeSince)).toEqual({ epoch: 5, offset: 7 })
+  expect(registered(image, completeSince)).toMatchObject({ epoch: 5, offset: 7 })
 })
 
 test.each([
@@ -60,6 +60,7 @@ test('ends beyond the limit follow when the first partitions have leaders', () =
     partition,
     latestEpoch: 5,
     logEndOffset: 7,
+    topicConfig: scene.partition.topicConfig,
   }))
   const stateOf = (index: number, led: number): PartitionImage => ({
     ...scene.partition.state!,

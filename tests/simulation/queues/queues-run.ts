@@ -25,6 +25,7 @@ const PARTITIONS = [0, 1]
 const FAULTS = [
   ['kill', 'kill in a write', 'stop', 'pause', 'successor', 'power cut', 'reset', 'clock jump'],
   ['isolation', 'cut link', 'cut from the quorum', 'slow link', 'reset connections'],
+  ['power cut everywhere and one stays off'],
   ['slow disk', 'stalled disk', 'full disk'],
   ['unreachable quorum', 'quorum without majority', 'stalled watch', 'unknown outcomes'],
 ].flat()
@@ -91,7 +92,7 @@ export class QueuesRun extends Cluster {
       this.#repeat(() => worker.step())
     }
     void this.#operator.electPreferred()
-    const faults = this.faults(FAULTS)
+    const faults = this.faults(FAULTS, () => [this.#jobs.sent.size, this.#jobs.ended])
     await this.#until('time passes', world.sleep(FAULTS_MS))
     faults.stop()
     this.#faults = faults.count
