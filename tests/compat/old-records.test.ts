@@ -6,7 +6,7 @@ import { mkdirSync, readdirSync } from 'node:fs'
 import path from 'node:path'
 
 import { jest } from '@jest/globals'
-import { type Admin, CompressionTypes, Kafka, logLevel, type Producer } from 'kafkajs'
+import { type Admin, CompressionTypes, ConfigResourceTypes, Kafka, logLevel, type Producer } from 'kafkajs'
 
 import { partitionOfKey } from '../../common/protocol/java-hash.ts'
 import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
@@ -109,12 +109,16 @@ await describeWith(kafkaTools, 'old records', (tools) => {
       .filter((line) => line['topic'] === topic && line['partition'] === partition)
 
   test('retention.ms removes old records, and consumers start after them', async () => {
-    await createTopic('aged', { 'retention.ms': '3600000' })
+    await createTopic('aged', { 'retention.ms': '1' })
     const old = String(Date.now() - 7_200_000)
     for (let send = 0; send < SENDS; send++) {
       await producer.send({ topic: 'aged', messages: [{ value: `old ${send}`, timestamp: old }] })
     }
     await waitUntil(async () => (await low('aged')) === SENDS, 'all old records are gone')
+    await admin.alterConfigs({
+      validateOnly: false,
+      resources: [{ type: ConfigResourceTypes.TOPIC, name: 'aged', configEntries: [{ name: 'retention.ms', value: '3600000' }] }],
+    })
     await producer.send({ topic: 'aged', messages: [{ key: 'k', value: 'young' }] })
     expect(await readAll('aged')).toEqual(['k=young'])
   })
