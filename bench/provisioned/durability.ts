@@ -9,8 +9,8 @@ import { createTopic, PARTITIONS, warmUp } from './cases.ts'
 import { type Scene, withScene } from './scene.ts'
 import { GP3 } from './volumes.ts'
 
-const SIZES = { megabytes: 500, seconds: 20, warmUpSeconds: 20, trials: 5 }
-const QUICK_SIZES = { megabytes: 300, seconds: 8, warmUpSeconds: 8, trials: 2 }
+const SIZES = { megabytes: 640, seconds: 20, warmUpSeconds: 20, trials: 5 }
+const QUICK_SIZES = { megabytes: 320, seconds: 8, warmUpSeconds: 8, trials: 2 }
 const RATE = 10_000
 const BATCH_BYTES = 16_384
 const MANY_PARTITIONS = 1000
@@ -40,8 +40,8 @@ const CASES: readonly Case[] = [
       return { 'p50, ms': p50Ms, 'p99, ms': p99Ms, 'device writes a second': writes / (seconds + 1) }
     },
   },
-  {
-    name: 'full load',
+  ...[1, 8].map((producers): Case => ({
+    name: `full load from ${producers === 1 ? 'one producer' : `${producers} producers`}`,
     goals: [
       ['MB/s', 'ratio', '≥', 0.8],
       ['bytes written for each byte', 'synced', '≤', 1.2],
@@ -49,7 +49,8 @@ const CASES: readonly Case[] = [
     create: onOneNode(PARTITIONS),
     async measure({ load, volumes }, topic, { megabytes }) {
       const [before, startedMs] = [volumes.written(0), performance.now()]
-      await load.flood({ topic, megabytes, batch: BATCH_BYTES })
+      const share = { topic, megabytes: megabytes / producers, batch: BATCH_BYTES }
+      await Promise.all(Array.from({ length: producers }, () => load.flood(share)))
       await execa('sync', ['--file-system', volumes.paths[0]!])
       const [after, seconds] = [volumes.written(0), (performance.now() - startedMs) / 1000]
       return {
@@ -58,7 +59,7 @@ const CASES: readonly Case[] = [
         'device writes a second': (after.writes - before.writes) / seconds,
       }
     },
-  },
+  })),
   {
     name: `first records of ${MANY_PARTITIONS} partitions in a new leader epoch`,
     goals: [['device writes', 'synced', '≤', 100]],
