@@ -34,6 +34,8 @@ export class LogFlusher {
   readonly #journaled: JournaledLog
   #recoveryPoint: number
   #durableOffset: number
+  /** Where the durable offset lies in its segment. A search for it might have to wait for the disk. */
+  #durablePosition = 0
   /** How often the end of the log was removed, and how many of these times a flush has covered. */
   #cuts = 0
   #flushedCuts = 0
@@ -126,13 +128,19 @@ export class LogFlusher {
   async #syncSegments(): Promise<number> {
     const { writer, segments, snapshots } = this.#options
     writer.write()
-    const [end, cuts] = [writer.logEndOffset, this.#cuts]
+    const [end, position, cuts] = [writer.logEndOffset, segments.active.sizeBytes, this.#cuts]
     for (const segment of segments.all.filter(({ isDirty }) => isDirty)) await segment.flush()
     await snapshots.flush()
     await segments.syncNames()
-    this.#durableOffset = Math.max(this.#durableOffset, end)
+    this.#reached(end, position)
     this.#flushedCuts = cuts
     return end
+  }
+
+  #reached(offset: number, position: number): void {
+    if (offset < this.#durableOffset) return
+    this.#durableOffset = offset
+    this.#durablePosition = position
   }
 
   /** Makes everything that was written so far durable: by a copy in the journal, or else in the segments. */
@@ -173,18 +181,18 @@ export class LogFlusher {
   #unsyncedBytes(): number {
     const { segments, writer } = this.#options
     if (this.#durableOffset >= writer.logEndOffset || !this.#mayCopy) return 0
-    return segments.active.sizeBytes - segments.active.positionOf(this.#durableOffset)
+    return segments.active.sizeBytes - this.#durablePosition
   }
 
   #copy(): Copy | undefined {
     const { segments, writer, epochs } = this.#options
     const [from, end, sizeBytes] = [this.#durableOffset, writer.logEndOffset, this.#unsyncedBytes()]
-    const position = segments.active.sizeBytes - sizeBytes
+    const position = this.#durablePosition
     const batches = segments.active.read(position, sizeBytes, (size) => Buffer.allocUnsafe(size))
     // Recovery must be able to use the copy. It cannot after a gap, or in a new leader epoch.
     if (continuation([batches], from, epochs.epochAt(from - 1)).at(-1)?.lastOffset !== end - 1)
       return undefined
-    return { batches, synced: () => (this.#durableOffset = Math.max(this.#durableOffset, end)) }
+    return { batches, synced: () => this.#reached(end, position + sizeBytes) }
   }
 
   /** Call this after an append. Syncs immediately or starts a timer, according to the topic's configuration. */
