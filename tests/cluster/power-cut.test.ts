@@ -240,6 +240,19 @@ await describeWith(both(both(etcd, kcat), both(ext4Disks, xfsDisks)), 'a power c
     }, 300_000)
   })
 
+  test('needs only two of the three machines to come back', async () => {
+    const machines = await new Machines().start(program, 'xfs')
+    const done = await cutUnderLoad(machines)
+    await machines.boot([2, 3])
+    const bootstrap = machines.cluster.bootstrap.slice(1)
+    const { client } = connect(bootstrap)
+    const isLed = async (topic: string): Promise<boolean> =>
+      (await client.partitions(topic)).every(({ leader }) => leader > 1)
+    for (const topic of TOPICS) await waitUntil(() => isLed(topic), `they lead all of ${topic}`, TIMEOUT_MS)
+    expect(await lost(done, bootstrap)).toEqual(NOTHING)
+    for (const partition of PARTITIONS) await client.write('events', partition, ['afterwards'])
+  }, 300_000)
+
   test('loses nothing if the last release starts next', async () => {
     const former = newPath('former-release')
     unpackFormerRelease(former)

@@ -8,6 +8,7 @@ import type { PartitionLog } from '../../../broker/storage/log/partition-log.ts'
 import { FaultyFiles, type Operation } from '../../support/faulty-files.ts'
 import {
   clientBatch,
+  NO_SYNC,
   openLogs,
   smallSegments,
   storageConfig,
@@ -95,7 +96,7 @@ test.each(['EMFILE', 'ENFILE'])(
 )
 
 test('retries a flush that failed for lack of file descriptors', async () => {
-  const log = await create(0)
+  const log = await create(0, storageConfig.topic(new Map([NO_SYNC])))
   await log.flush()
   await append(log, 'kept')
   const records = path.join(log.directory, '00000000000000000000.log')

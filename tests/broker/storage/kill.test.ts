@@ -90,8 +90,8 @@ describe('a segment whose end is damaged', () => {
         appendFileSync(segmentFile('.log'), readFileSync(segmentFile('.log')).subarray(-lastBatchBytes())),
     ],
     [
-      'its last batch torn',
-      19,
+      'its last batch torn, which the journal has',
+      20,
       () => truncateSync(segmentFile('.log'), statSync(segmentFile('.log')).size - 5),
     ],
     ['indexes of rubbish', 20, () => appendFileSync(segmentFile('.index'), Buffer.alloc(13, 0xff))],

@@ -12,7 +12,7 @@ import { unpackSample } from '../../../promises/stored/samples.ts'
 import { RELEASES } from '../../../support/former-release.ts'
 import { batchesOf } from '../../../support/compacted-log.ts'
 import { CrashingFiles } from '../../../support/crashing-files.ts'
-import { clientBatch, openLogs, storageConfig, TOPIC_ID } from '../../../support/log-scene.ts'
+import { clientBatch, NO_SYNC, openLogs, storageConfig, TOPIC_ID } from '../../../support/log-scene.ts'
 import { ManualClock } from '../../../support/manual-clock.ts'
 import { scrub } from '../../../support/scrub.ts'
 import { tempFolder } from '../../../support/temp-folder.ts'
@@ -34,7 +34,8 @@ beforeEach(async () => {
     't',
     0,
     TOPIC_ID,
-    storageConfig.topic(new Map([['index.interval.bytes', '100']])),
+    // A synced log would know that a torn last batch was acknowledged (durable-offset.test.ts).
+    storageConfig.topic(new Map([NO_SYNC, ['index.interval.bytes', '100']])),
   )
   for (let index = 0; index < 7; index++) {
     await log.appendAsLeader(clientBatch(['a', `${index}`], clock.now() + 10 * index), index < 3 ? 2 : 3)
