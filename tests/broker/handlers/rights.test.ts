@@ -1,5 +1,8 @@
 /** The rights of users at a real broker. The differential test sends the same table of requests to Apache Kafka. */
+import { isDeepStrictEqual } from 'node:util'
 import { jest } from '@jest/globals'
+import { readGeneration } from '../../../broker/storage/directories/generation-file.ts'
+import { nodeFiles } from '../../../broker/storage/files.ts'
 import { servedApis } from '../../../broker/handlers/registry.ts'
 import { CLUSTER_NAME } from '../../../common/protocol/acl-codes.ts'
 import { AlterClientQuotas } from '../../../common/protocol/apis/alter-client-quotas.ts'
@@ -72,7 +75,13 @@ describe('every API', () => {
     const revision = ask(DescribeQuorum, 2, {
       topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }],
     })
-    return runAs(ADMIN, [revision, ...Object.values(READING).flatMap((row) => row.requests(names))])
+    const [quorum, ...seen] = await runAs(ADMIN, [
+      revision,
+      ...Object.values(READING).flatMap((row) => row.requests(names)),
+    ])
+    // Each generation of the log directory takes a revision, too.
+    const { generation } = readGeneration(nodeFiles, broker.logDir)!
+    return [Number(/"highWatermark":(\d+)/.exec(JSON.stringify(quorum))![1]) - generation, seen]
   }
 
   beforeAll(() =>
@@ -84,7 +93,10 @@ describe('every API', () => {
 
   let before: unknown
   beforeAll(async () => {
-    before = await state()
+    await waitUntil(
+      async () => isDeepStrictEqual((before = await state()), await state()),
+      'no generation is being written',
+    )
   })
 
   test('has a row in the table, which sends a request of this API', () => {
@@ -101,7 +113,12 @@ describe('every API', () => {
       expect(JSON.stringify(outcomes)).not.toMatch(
         /"(mentions|records)":\[[^\]]|AuthorizedOperations":[1-9]|"closed"/,
       )
-      expect(await state()).toEqual(before)
+      // The disk has a generation a moment before the quorum.
+      let now: unknown
+      await waitUntil(async () => isDeepStrictEqual((now = await state()), before), 'all is as before').catch(
+        () => {},
+      )
+      expect(now).toEqual(before)
     },
   )
 
