@@ -28,7 +28,11 @@ await describeWith(kafkaTools, 'hanging transactions', (tools) => {
   beforeAll(async () => {
     metrics = `http://127.0.0.1:${await freePorts(1)}`
     broker = await startBroker({
-      overrides: { 'transaction.partition.verification.enable': 'false', 'transaction.max.timeout.ms': '900000', 'metrics.listener': metrics },
+      overrides: {
+        'transaction.partition.verification.enable': 'false',
+        'transaction.max.timeout.ms': '900000',
+        'metrics.listener': metrics,
+      },
     })
     client = await TestClient.connect(broker.address)
     await client.request(CreateTopics, 5, {

@@ -117,7 +117,13 @@ await describeWith(kafkaTools, 'old records', (tools) => {
     await waitUntil(async () => (await low('aged')) === SENDS, 'all old records are gone')
     await admin.alterConfigs({
       validateOnly: false,
-      resources: [{ type: ConfigResourceTypes.TOPIC, name: 'aged', configEntries: [{ name: 'retention.ms', value: '3600000' }] }],
+      resources: [
+        {
+          type: ConfigResourceTypes.TOPIC,
+          name: 'aged',
+          configEntries: [{ name: 'retention.ms', value: '3600000' }],
+        },
+      ],
     })
     await producer.send({ topic: 'aged', messages: [{ key: 'k', value: 'young' }] })
     expect(await readAll('aged')).toEqual(['k=young'])

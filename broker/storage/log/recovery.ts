@@ -134,7 +134,7 @@ async function recoverSegments(options: RecoveryOptions): Promise<RecoveredSegme
   let producers: ProducerState | undefined
   const gaps: MissingRange[] = []
   const { recoveryPoint, stoppedCleanly, evidence } = options
-  const durableOffset = Math.max(recoveryPoint, evidence?.durableOffset ?? 0)
+  const durableOffset = evidence?.durableOffset ?? 0
   const isRemovalAt = (offset: number): boolean =>
     stoppedCleanly || offset < durableOffset || evidence?.mayHaveLostWrites === false
   let wasCut = false
@@ -161,8 +161,6 @@ async function recoverSegments(options: RecoveryOptions): Promise<RecoveredSegme
       continue
     }
     const problem = isFlushed ? problemOf(segment, next, there, options) : undefined
-    // Apache Kafka's compaction leaves gaps between segments, and no checksum files.
-    const isProven = (next ?? 0) > options.compactedUpTo || there.has(checksumsName(base))
     segments.push(segment)
     wasCut = false
     if (!isFlushed || problem !== undefined) {
@@ -186,6 +184,8 @@ async function recoverSegments(options: RecoveryOptions): Promise<RecoveredSegme
     } else producers = undefined
     const end = next === undefined ? undefined : endOfClosed(segment)
     if (end !== undefined && end < next! && !isWideGap(end, next!)) {
+      // Apache Kafka's compaction leaves gaps between segments, and no checksum files.
+      const isProven = wasCut || next! > options.compactedUpTo || there.has(checksumsName(base))
       gaps.push({ from: end, to: next!, isProven })
       producers = undefined
     }

@@ -2,6 +2,7 @@
  * An operator removes files on one, two or all brokers, running or stopped. Crashes, power cuts and elections follow. The run checks
  * the two promises of docs/design/removed-files.md, with each replica as the leader.
  */
+import { markerOf, missingJournals } from '../../../broker/storage/log/journal-file.ts'
 import { holdersOf } from '../../../broker/metadata/eligible-replicas.ts'
 import { IncrementalAlterConfigs } from '../../../common/protocol/apis/incremental-alter-configs.ts'
 import { OffsetCommit } from '../../../common/protocol/apis/offset-commit.ts'
@@ -210,6 +211,9 @@ export class RemovalsRun extends Cluster {
       for (const file of LOG_DIRECTORIES.map((directory) => `${directory}/meta.properties`))
         if (broker.hasOfflineDirectory && !files.exists(file))
           files.open(file, { create: true }).write([Buffer.from('version=1\n')], 0)
+      // A directory that has lost its hidden files starts once the markers of its journal are removed.
+      for (const directory of broker.hasOfflineDirectory ? LOG_DIRECTORIES : [])
+        for (const journal of missingJournals(files, directory)) files.remove(markerOf(journal))
       broker.start()
       broker.restartIfOffline()
     }
