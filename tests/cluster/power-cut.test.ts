@@ -40,7 +40,9 @@ const ends: (() => unknown)[] = []
 afterEach(async () => {
   const failures: unknown[] = []
   for (const end of ends.splice(0).toReversed())
-    await Promise.try(end).catch((error: unknown) => failures.push(error))
+    await Promise.resolve()
+      .then(end)
+      .catch((error: unknown) => failures.push(error))
   expect(failures).toEqual([])
 }, TIMEOUT_MS)
 
@@ -188,7 +190,8 @@ async function cutUnderLoad(machines: Machines): Promise<Acknowledged> {
   const cut = machines.losePower()
   power.isOn = false
   await cut
-  await Promise.all([admin.close(), client.close(), producer.disconnect()])
+  admin.close()
+  await Promise.all([client.close(), producer.disconnect()])
   return structuredClone(done)
 }
 
@@ -206,6 +209,7 @@ async function lost(done: Acknowledged, bootstrap: string[]): Promise<typeof NOT
   )
   const [committed] = await listGroupOffsets(admin, 'readers')
   const [queue] = await listShareGroupOffsets(admin, 'jobs')
+  if (queue?.error) throw queue.error
   return {
     records,
     transactions: done.transactions.filter((value) => !transfers!.includes(value)).length,
