@@ -16,7 +16,7 @@
  *   leader not current, or shutting down  the first current member in assignment order leads, at leader epoch + 1
  *   no current member                     the first complete one leads, or else the first complete eligible replica.
  *   none of these is complete             the one whose log goes furthest, once all are back. If one is synced, it is
- *                                         enough that two are back, or all but one
+ *                                         enough that two are back, or that it has waited for the only other one
  *   all of these are outdated             once all replicas are back, the one whose log goes furthest
  *   no such member                        leader -1, ISR kept: a member that returns leads. Only where the topic says
  *                                         unclean.leader.election.enable=true does any live replica lead, one that was in
@@ -65,6 +65,8 @@ export interface DecisionOptions {
   readonly uncleanElection: boolean
   /** Default: 1 for all topics. */
   readonly minInSyncReplicas?: (topic: TopicImage) => number
+  /** Brokers with an epoch up to this one have waited long enough for a machine that boots more slowly. Default: none. */
+  readonly waitedEpoch?: number
 }
 
 /** Returns the changes that partitions need, given the brokers that are alive. Default: partitions of all topics. */
@@ -90,7 +92,7 @@ export function* decideEach(
       if (isSettled(image, topic.id, expected)) continue
       const next = nextState(
         expected,
-        replicasOf(image, topic.id, expected),
+        replicasOf(image, topic.id, expected, options.waitedEpoch),
         unclean,
         options.minInSyncReplicas?.(topic),
       )
@@ -204,16 +206,23 @@ interface Replicas {
   readonly isOld: (id: number) => boolean
   /** Where the replica's log ends, if its broker has registered that. */
   readonly logEnd: (id: number) => LogEnd | undefined
+  readonly hasWaited: (id: number) => boolean
   readonly nodesOf: (ids: readonly number[]) => number
 }
 
-function replicasOf(image: MetadataImage, topicId: string, partition: PartitionImage): Replicas {
+function replicasOf(
+  image: MetadataImage,
+  topicId: string,
+  partition: PartitionImage,
+  waitedEpoch = 0,
+): Replicas {
   return {
     broker: brokersWithReplica(image, topicId, partition),
     isMissing: (id) => image.brokers.get(id)?.missingReplicas.get(topicId)?.has(partition.index) === true,
     isIntact: (id) => !isIncomplete(image.brokers.get(id), topicId, partition.index),
     isOld: (id) => isOutdated(image.brokers.get(id), topicId, partition.index),
     logEnd: (id) => image.brokers.get(id)?.logEnds?.get(topicId)?.get(partition.index),
+    hasWaited: (id) => (image.brokers.get(id)?.epoch ?? Infinity) <= waitedEpoch,
     nodesOf: (ids) => countNodes(ids, image.brokers),
   }
 }
@@ -280,7 +289,7 @@ function nextState(
  */
 function byLogEnds(
   partition: PartitionImage,
-  { broker, isMissing, isOld, logEnd, nodesOf }: Replicas,
+  { broker, isMissing, isOld, logEnd, hasWaited, nodesOf }: Replicas,
   holding: readonly number[],
 ): PartitionState | undefined {
   const { replicas } = partition
@@ -302,9 +311,10 @@ function byLogEnds(
   const elected = elect(holding, (id) => broker(id)!.shuttingDown)
   const isSynced = (id: number): boolean =>
     logEnd(id)?.isSynced === true && (broker(id)!.syncedSince ?? Infinity) <= holders.get(id)!
-  // One synced replica would do, but it may be an older copy that nobody has noticed. So a second one must be back, unless
-  // that needs every machine.
-  const areEnough = nodesOf(holding) > 1 || nodesOf(away) <= 1
+  // One synced replica would do, but its disk may have lost records unnoticed. So a second one must be back. If only one
+  // machine could be that, it may never return, so the wait ends.
+  const hasGivenUp = nodesOf(away) === 1 && holding.some(hasWaited)
+  const areEnough = nodesOf(holding) > 1 || away.length === 0 || hasGivenUp
   if (holding.some(isSynced) && holding.every(logEnd) && areEnough) return elected
   const isEndToCome = (id: number): boolean => !logEnd(id) && broker(id)!.hasMoreLogEnds === true
   if (away.length > 0 || (holding.length > 1 && holding.some(isEndToCome))) return undefined

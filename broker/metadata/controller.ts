@@ -30,6 +30,8 @@ import type { Condition } from './store.ts'
 const RETRY_MS = 500
 /** A planned change of leader that has waited this long is logged, and from then on tried at this interval. */
 const SLOW_DRAIN_MS = 10_000
+/** After a power cut, a replica waits between one and two of these for the only machine with which it can compare its log. */
+const BOOT_WAIT_MS = 30_000
 /** These take one or two milliseconds. */
 const DECISIONS_PER_TURN = 500
 
@@ -63,6 +65,10 @@ export class Controller {
   #drainingSinceMs: number | undefined
   #cancelRetry = (): void => {}
   #stopChecking = (): void => {}
+  #stopWaiting = (): void => {}
+  /** The latest epoch of a broker at the last two ends of `BOOT_WAIT_MS`. */
+  #waitingEpoch = 0
+  #waitedEpoch = 0
 
   constructor(options: ControllerOptions) {
     this.#options = options
@@ -97,6 +103,11 @@ export class Controller {
       this.#wake()
     })
     const { clock, config } = this.#options
+    this.#stopWaiting = repeat(
+      clock,
+      () => BOOT_WAIT_MS,
+      () => this.#endWait(),
+    )
     if (!config.get('auto.leader.rebalance.enable')) return
     this.#stopChecking = repeat(
       clock,
@@ -113,8 +124,19 @@ export class Controller {
     this.#closing.abort()
     this.#unsubscribe()
     this.#stopChecking()
+    this.#stopWaiting()
     await this.#running
     this.#cancelRetry()
+  }
+
+  #endWait(): void {
+    if (this.#waitedEpoch < this.#waitingEpoch) {
+      this.#waitedEpoch = this.#waitingEpoch
+      this.#lookAtAll()
+      this.#wake()
+    }
+    const { brokers } = this.#options.metadata.image
+    this.#waitingEpoch = Math.max(0, ...brokers.values().map(({ epoch }) => epoch))
   }
 
   #reportElection(): void {
@@ -163,7 +185,8 @@ export class Controller {
     const now = this.#options.metadata.image
     const decisions: Decision[] = []
     // A newer image may arrive meanwhile. The conditions of the commit refuse a decision that no longer fits.
-    for (const decision of decideEach(now, { uncleanElection: unclean, minInSyncReplicas }, topics)) {
+    const options = { uncleanElection: unclean, minInSyncReplicas, waitedEpoch: this.#waitedEpoch }
+    for (const decision of decideEach(now, options, topics)) {
       if (decisions.push(decision) % DECISIONS_PER_TURN === 0) await nextTurn()
     }
     await this.#commitAll(now, decisions)

@@ -89,6 +89,28 @@ test(
 )
 
 test(
+  'with two replicas in sync, a disk that has lost records unnoticed loses to a machine that boots later',
+  () =>
+    scene.play({}, async () => {
+      await scene.stop(3)
+      await scene.poll(() => scene.states[0]!.isr.length === 2)
+      await scene.write(100)
+      const putBack = scene.broker(1).disk.backUp()
+      await scene.write(600)
+      cutPower()
+      putBack()
+      await scene.serve(1, 3)
+      await scene.world.sleep(WAIT_MS)
+      expect([scene.states[0]!.leader, scene.said('is an older copy')]).toEqual([-1, false])
+      await scene.serve(2)
+      await scene.write(1)
+      await scene.poll(() => scene.states[0]!.isr.length === 3)
+      expect(await scene.ends()).toEqual([701, 701, 701])
+    }),
+  TIMEOUT_MS,
+)
+
+test(
   'a topic without sync waits for the third machine',
   () =>
     scene.play({ 'flush.messages': '9223372036854775807' }, async () => {

@@ -159,10 +159,7 @@ test.each([
   ['the power of all was lost, and one log end is still to come', '1~3 2~+ 3~7', '-@6 [1 2 3]', 'no change'],
   ['two synced logs are back', '1~s3 2~s9', '-@6 [1 2 3]', '2@7 [2]'],
   ['one of three synced logs is back', '2~s9', '-@6 [1 2 3]', 'no change'],
-  ['one of two synced logs is back', '2~s9', '-@6 [1 2]', '2@7 [2]'],
-  ['a synced eligible replica is back', '2~s9', '-@6 [1] + 2', '2@7 [2]'],
   ['a synced log and a longer one are back', '1~s3 2~9', '-@6 [1 2 3]', '2@7 [2]'],
-  ['a synced log and an empty disk are back', '1^ 2~s9', '-@6 [1 2 3]', '2@7 [2]'],
   ['a synced log and an unknown end are back', '1~ 2~s9', '-@6 [1 2 3]', 'no change'],
   ['two logs without sync are back', '1~3 2~9', '-@6 [1 2 3]', 'no change'],
   ['two synced logs on damaged disks are back', '1~d3 2~d9', '-@6 [1 2 3]', 'no change'],
@@ -180,6 +177,19 @@ test.each([
 ])('decides the leader and the in-sync replicas: %s', (_what, alive, before, after) => {
   const decisions = decide(image(alive, partition(before)), { uncleanElection: false })
   expect(decisions.map(({ next }) => text(next))).toEqual(after === 'no change' ? [] : [after])
+})
+
+test.each([
+  ['one of two synced logs is back', '2~s9', '-@6 [1 2]', ['2@7 [2]']],
+  ['a synced eligible replica is back', '2~s9', '-@6 [1] + 2', ['2@7 [2]']],
+  ['a synced log and an empty disk are back', '1^ 2~s9', '-@6 [1 2 3]', ['2@7 [2]']],
+  ['one of three synced logs is back', '2~s9', '-@6 [1 2 3]', []],
+])('one log leads alone only after it has waited for one machine: %s', (_what, alive, before, after) => {
+  const decided = (waitedEpoch: number): string[] =>
+    decide(image(alive, partition(before)), { uncleanElection: false, waitedEpoch }).map(({ next }) =>
+      text(next),
+    )
+  expect([decided(0), decided(1_000_000)]).toEqual([[], after])
 })
 
 test('decides nothing more once a decision is written', () => {
