@@ -26,12 +26,18 @@ const QUICK_SECONDS = { trial: 1, warmUp: { node: 4, java: 4 } }
 const WARM_UP_RATE = 3_000
 const CASES = PRODUCERS.flatMap((producers) => BOUNDS_MS.map((boundMs) => ({ producers, boundMs })))
 
+/** The highest rate that passed, and the writes a second of the busiest volume meanwhile. */
+interface Passed {
+  readonly rate: number
+  readonly writes: number
+}
+
 export const CAPACITY: ClusterPart = {
   name: 'capacity',
   doc: 'the highest rate with a p99 under 100 ms, with TLS and three replicas, from one producer and from thirty; needs root',
   async run(options) {
     const { quick, trials = quick ? 1 : 3 } = options
-    const runs: Record<ContenderName, number[][]> = { ours: [], kafka: [] }
+    const runs: Record<ContenderName, Passed[][]> = { ours: [], kafka: [] }
     await withWarmScene('kafka', options, (kafka) =>
       withWarmScene('ours', options, async (ours) => {
         for (let run = 0; run < trials; run += 1)
@@ -39,7 +45,7 @@ export const CAPACITY: ClusterPart = {
       }),
     )
     const rows = CASES.map(({ producers, boundMs }, at) => {
-      const [ours, kafka] = [runs.ours.map((run) => run[at]!), runs.kafka.map((run) => run[at]!)]
+      const [ours, kafka] = [runs.ours.map((run) => run[at]!.rate), runs.kafka.map((run) => run[at]!.rate)]
       const name = `${producers === 1 ? 'one producer' : `${producers} producers`}, p99 under ${boundMs} ms`
       return { name, ours, kafka, ratio: median(ours) / median(kafka) }
     })
@@ -53,8 +59,11 @@ export const CAPACITY: ClusterPart = {
         Number.isFinite(ratio) ? ratio.toFixed(2) : '',
       ]),
     ])
+    const writes = (name: ContenderName): string =>
+      Math.max(...runs[name].flat().map((one) => one.writes)).toFixed(0)
+    const mostWrites = `- Only brokerkit syncs. At these rates, its busiest volume took at most ${writes('ours')} writes a second, and Apache Kafka's ${writes('kafka')}.`
     return {
-      text: `${table}\n\n${methodOf(trials, quick ? QUICK_SECONDS : SECONDS)}`,
+      text: `${table}\n\n${mostWrites}\n${methodOf(trials, quick ? QUICK_SECONDS : SECONDS)}`,
       goals: rows
         .filter((_, at) => CASES[at]!.boundMs === BOUNDS_MS[0])
         .map(({ name, ratio }) => goal(`${name}: ratio`, ratio, '≥', 2)),
@@ -80,7 +89,7 @@ function withWarmScene(
 }
 
 /** Returns a rate for each case. */
-async function measure(scene: Scene, options: PartOptions): Promise<number[]> {
+async function measure(scene: Scene, options: PartOptions): Promise<Passed[]> {
   const rates = []
   for (const producers of PRODUCERS) rates.push(...(await highestRates(scene, producers, options)))
   return rates
@@ -91,21 +100,23 @@ async function highestRates(
   scene: Scene,
   producers: number,
   { quick, report }: PartOptions,
-): Promise<number[]> {
+): Promise<Passed[]> {
   const { trial: seconds } = quick ? QUICK_SECONDS : SECONDS
-  const passed = new Map<number, number>()
+  const passed = new Map<number, Passed>()
   for (const rate of RATES.toReversed()) {
     const open = BOUNDS_MS.filter((boundMs) => !passed.has(boundMs))
     if (open.length === 0) break
     const bound = Math.max(...open)
     await prepareVolumes(scene, rate * (seconds + 1) * STORED_RECORD_BYTES)
+    const before = scene.volumes.writes()
     const { p50Ms, p99Ms } = await scene.load.steady({ ...LOAD, producers, rate, seconds, bound })
+    const writes = Math.max(...scene.volumes.writes().map((count, at) => count - before[at]!)) / (seconds + 1)
     const result =
       p99Ms < bound ? `median ${p50Ms.toFixed(0)} ms, p99 ${p99Ms.toFixed(0)} ms` : `p99 over ${bound} ms`
     report(`${scene.cluster.name}, ${producers} producers, ${rate} records/s: ${result}`)
-    for (const boundMs of open) if (p99Ms < boundMs) passed.set(boundMs, rate)
+    for (const boundMs of open) if (p99Ms < boundMs) passed.set(boundMs, { rate, writes })
   }
-  return BOUNDS_MS.map((boundMs) => passed.get(boundMs) ?? 0)
+  return BOUNDS_MS.map((boundMs) => passed.get(boundMs) ?? { rate: 0, writes: 0 })
 }
 
 /** The records of earlier samples must neither fill the volumes nor keep them busy. */

@@ -15,8 +15,6 @@ const RATE = 10_000
 const BATCH_BYTES = 16_384
 const MANY_PARTITIONS = 1000
 const MODES = { synced: '1', lazy: '9223372036854775807' }
-/** A cgroup counts operations before the kernel merges them, unlike a real volume. So the cases report the device's count. */
-const LIMITS = { ...GP3, wiops: 1_000_000 }
 
 type Figures = Readonly<Record<string, number>>
 
@@ -96,7 +94,7 @@ export const DURABILITY: ClusterPart = {
     const rows = []
     for (const one of CASES.filter(({ name }) => name.includes(options.only))) {
       const runs = { synced: [] as Figures[], lazy: [] as Figures[] }
-      await withScene('ours', 1, { ...options, limits: LIMITS }, async (scene) => {
+      await withScene('ours', 1, options, async (scene) => {
         await warmUp(scene, RATE / 2, sizes.warmUpSeconds)
         for (const [mode, count] of Object.entries(MODES))
           await one.create(scene, mode, { 'flush.messages': count })

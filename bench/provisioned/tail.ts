@@ -51,7 +51,7 @@ const CASES: readonly Case[] = [
       await createTopic(scene, 'slow', {}, SLOW_PARTITIONS)
       return sustain(scene, 'slow', RATES.slow, slow)
     },
-    goal: (ours) => ['IOPS', ours('diskWrites'), GP3.wiops / 3],
+    goal: (ours) => ['IOPS', ours('diskWrites'), GP3.riops / 3],
   },
 ]
 

@@ -5,19 +5,22 @@ import { execa } from 'execa'
 import { MAKE_FILE_SYSTEM } from '../../provision/commands/device.ts'
 import { SYSCTLS } from '../../provision/steps/kernel.ts'
 
-/** The limits for reads and for writes, in bytes and operations a second. The names are those of `io.max`. */
-export type Limits = Readonly<Record<'rbps' | 'wbps' | 'riops' | 'wiops', number>>
+/**
+ * The limits in bytes and operations a second, by their names in `io.max`. Write operations have none, because a cgroup
+ * counts them before the kernel merges them, unlike a real volume. So the parts report the device's own count.
+ */
+export type Limits = Readonly<Record<'rbps' | 'wbps' | 'riops', number>>
 /** Registers a step of the clean-up. */
 export type Defer = (close: () => unknown) => void
 
 /** The default volume on AWS. */
-export const GP3: Limits = { rbps: 125 * 2 ** 20, wbps: 125 * 2 ** 20, riops: 3000, wiops: 3000 }
-export const ABOUT_VOLUMES = `Each node has an ext4 volume on a loop device with direct I/O, limited like gp3 to ${GP3.wbps / 2 ** 20} MiB/s and ${GP3.wiops} IOPS.
+export const GP3: Limits = { rbps: 125 * 2 ** 20, wbps: 125 * 2 ** 20, riops: 3000 }
+export const ABOUT_VOLUMES = `Each node has an ext4 volume on a loop device with direct I/O, limited like gp3 to ${GP3.wbps / 2 ** 20} MiB/s, but not to its ${GP3.riops} writes a second.
   The command needs root, and sets the sysctls of a provisioned host until it ends.`
 const VOLUME_SIZE = '8G'
 const CGROUPS = '/sys/fs/cgroup'
 const IS_VERSION_1 = existsSync(`${CGROUPS}/blkio`)
-const VERSION_1_NAMES = { rbps: 'read_bps', wbps: 'write_bps', riops: 'read_iops', wiops: 'write_iops' }
+const VERSION_1_NAMES = { rbps: 'read_bps', wbps: 'write_bps', riops: 'read_iops' }
 /** The defaults of Linux, which provisioning leaves alone. Some machines have others. */
 const WRITE_BACK_TIMES = [
   { path: '/proc/sys/vm/dirty_expire_centisecs', wanted: '3000' },
@@ -63,7 +66,7 @@ export class Volumes {
     this.#defer(() => execa('umount', [target]))
     const { stdout: device } = await execa('mountpoint', ['--fs-devno', target])
     this.#limit(device, limits)
-    if (IS_VERSION_1) this.#defer(() => this.#limit(device, { rbps: 0, wbps: 0, riops: 0, wiops: 0 }))
+    if (IS_VERSION_1) this.#defer(() => this.#limit(device, { rbps: 0, wbps: 0, riops: 0 }))
     this.#devices.push(device)
     this.paths.push(target)
   }

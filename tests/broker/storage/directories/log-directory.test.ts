@@ -39,7 +39,9 @@ test.each([
   await logs.close()
 })
 
-describe('a log that ends before its high watermark', () => {
+describe('a log without syncs that ends before its high watermark', () => {
+  const afterCut = { bootId: 'second', overridesOf: () => new Map([NO_SYNC]) }
+
   /** Returns files that have one record of three. The checkpoint counts all three. */
   async function cutFiles(): Promise<CrashingFiles> {
     const files = new CrashingFiles()
@@ -60,14 +62,14 @@ describe('a log that ends before its high watermark', () => {
     'after a power cut does not count as removed, if the first start %s early',
     async (end) => {
       let files = await cutFiles()
-      const first = await openLogs('/logs', files, { bootId: 'second' })
+      const first = await openLogs('/logs', files, afterCut)
       expect(first.get('t', 0)).toMatchObject({ logEndOffset: 1, formerEnd: 0 })
       if (end === 'is killed') {
         await first.confirmComplete(2)
         files = files.afterCrash(() => 0.999)
       }
       await first.close()
-      const second = await openLogs('/logs', files, { bootId: 'second' })
+      const second = await openLogs('/logs', files, afterCut)
       expect(second.get('t', 0)).toMatchObject({ logEndOffset: 1, formerEnd: 0 })
       await second.close()
     },
