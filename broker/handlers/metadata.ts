@@ -23,6 +23,7 @@ import { visitEach } from './support/long-lists.ts'
 import { viewPartition } from './support/partition-view.ts'
 import { untilLeadersAreSettled } from './support/settled-leaders.ts'
 import { isInternalTopic } from '../../common/protocol/internal-topics.ts'
+import { MAX_AUTOMATIC } from '../metadata/topic-creator.ts'
 import { checkTopicName } from '../metadata/topic-names.ts'
 import {
   authorizedOnCluster,
@@ -169,7 +170,7 @@ function describeByName(
     throw error
   }
   // Each internal topic is created by the part of the broker that uses it, with special settings.
-  if (creates && !isInternal(name)) {
+  if (creates && !isInternal(name) && creations.length < MAX_AUTOMATIC) {
     creations.push(
       context.topics.createAutomatically(name, () => auditChanges(context, 'Metadata', [{ topic: name }])),
     )

@@ -10,7 +10,7 @@ import { SerialQueue } from '../../common/runtime/queue.ts'
 import { checkCollision, checkLetterCase } from './topic-names.ts'
 
 /** The most topics that may wait for their automatic creation. Beyond that a client must ask again. */
-const MAX_AUTOMATIC = 1000
+export const MAX_AUTOMATIC = 1000
 
 export interface NewTopic {
   readonly name: string
