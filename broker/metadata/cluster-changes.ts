@@ -61,7 +61,7 @@ export class ClusterChanges {
       this.controllerChanges += 1
     const changes = changedPartitions(image, delta, previous)
     this.#countIsrChanges(changes.filter(({ after }) => after.leader === brokerId))
-    if (controller?.brokerId === brokerId) this.#countElections(changes)
+    if (controller?.brokerId === brokerId) this.#countElections(changes, image)
   }
 
   #countIsrChanges(led: readonly Change[]): void {
@@ -85,7 +85,7 @@ export class ClusterChanges {
       this.#logger.info(described(over), 'enough replicas in sync again, acks=all is accepted')
   }
 
-  #countElections(changes: readonly Change[]): void {
+  #countElections(changes: readonly Change[], image: MetadataImage): void {
     const decided = changes.filter(({ before, after }) => after.leaderEpoch > before.leaderEpoch)
     // The removal of a replica begins a new epoch, too.
     const isRemoval = ({ before, after }: Change): boolean =>
@@ -99,12 +99,27 @@ export class ClusterChanges {
     this.uncleanElections += unclean.length
     if (unclean.length > 0)
       this.#logger.warn(described(unclean), 'elected leaders that were not in sync, records may be lost')
+    const uncompared = elected.filter((change) => isUncompared(change, image))
+    if (uncompared.length > 0)
+      this.#logger.warn(
+        described(uncompared),
+        'elected the only in-sync replica that is back after a power cut. If its disk has lost records, the others will drop them too. See docs/runbooks/alarms.md',
+      )
     if (offline.length > 0)
       this.#logger.warn(
         described(offline),
         'nobody can lead these partitions until one of their in-sync replicas is back, or two of them after a power cut (all, for topics without sync)',
       )
   }
+}
+
+/** Whether the new leader has lost power, and all replicas that could have more records are away. */
+function isUncompared({ before, after }: Change, { brokers }: MetadataImage): boolean {
+  const holders = holdersOf(before)
+  const others = [...holders.keys()].filter((id) => id !== after.leader)
+  const isComplete =
+    (brokers.get(after.leader)?.completeSince ?? 0) <= (holders.get(after.leader) ?? Infinity)
+  return !isComplete && others.length > 0 && !others.some((id) => brokers.has(id))
 }
 
 /** Returns the partitions that existed before and have a new state. */

@@ -29,7 +29,7 @@ test(
         await scene.serve(3)
         for (const { index } of scene.states)
           expect(await scene.ends(index)).toEqual(Array(3).fill(index < 3 ? 101 : 1))
-        expect(scene.said('records may be lost')).toBe(false)
+        expect([scene.said('records may be lost'), scene.said('elected the only')]).toEqual([false, false])
       },
       6,
     ),
@@ -61,6 +61,7 @@ test(
       cutPower()
       await scene.serve(1, 2)
       await scene.write(1)
+      expect(scene.said('elected the only in-sync replica that is back')).toBe(true)
       await scene.serve(3)
       const [first, , third] = await scene.ends()
       expect([first, third]).toEqual([101, 101])

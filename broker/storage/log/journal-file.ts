@@ -21,6 +21,8 @@ const END = 'end '
 const MAX_KEY_BYTES = 512
 const ROUND_HEADER_BYTES = 8
 const ENTRY_HEADER_BYTES = 6
+const ZEROS = Buffer.alloc(256 * 1024)
+const SMALL_ROUND_BYTES = ZEROS.length / 4
 
 export interface JournalEntry {
   readonly key: string
@@ -90,6 +92,14 @@ export function encodeRound(entries: readonly JournalEntry[]): Buffer {
   return round
 }
 
+/**
+ * A small round that makes the file grow writes these zeros after itself. The next rounds then change neither its size
+ * nor its blocks, so their syncs need no commit of the file system. Recovery knows the file's size from this rule.
+ */
+export function paddingFor(start: number, end: number, paddedBytes: number): Buffer | undefined {
+  return end > paddedBytes && end - start < SMALL_ROUND_BYTES ? ZEROS : undefined
+}
+
 /** Says that the segments of the log with `key` were synced up to `durableOffset`. */
 export function endEntry(key: string, durableOffset: number): JournalEntry {
   const batches = Buffer.allocUnsafe(8)
@@ -140,15 +150,20 @@ export function readJournal(
   const journaled = new Map<string, Buffer[]>()
   for (const path of journalPaths(files, directory)) {
     const file = files.readFile(path) ?? Buffer.alloc(0)
-    let position = 0
+    let [position, paddedBytes, syncedBytes] = [0, 0, 0]
     for (let end; (end = endOfRound(file, position)) !== undefined; position = end) {
+      // A round is written only after the sync of the round before it.
+      syncedBytes = paddedBytes
+      const zeros = paddingFor(position, end, paddedBytes)
+      if (zeros) paddedBytes = end + zeros.length
       for (const { key, batches } of entriesIn(file, position, end)) {
         if (batches.length === 0) for (const voided of [key, END + key]) journaled.delete(voided)
         else if (journaled.has(key)) journaled.get(key)!.push(batches)
         else journaled.set(key, [batches])
       }
     }
-    if (file.subarray(position).some((byte) => byte !== 0))
+    if (file.length < syncedBytes) onBadRound?.({ file: path, position, isDamaged: true })
+    else if (file.subarray(position).some((byte) => byte !== 0))
       onBadRound?.({ file: path, position, isDamaged: wasSynced(file, position) })
   }
   return journaled

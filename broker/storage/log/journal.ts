@@ -18,6 +18,7 @@ import {
   journalPath,
   journalPaths,
   markJournal,
+  paddingFor,
   removeJournal,
 } from './journal-file.ts'
 
@@ -27,12 +28,6 @@ const ROUND_BYTES = 4 * 1024 * 1024
 /** Syncing the segments costs about as much as copying this many bytes, and `BYTES_PER_LOG` more for each log. */
 export const IN_PLACE_BYTES = 128 * 1024
 const BYTES_PER_LOG = 8 * 1024
-/**
- * A small round that makes the file grow writes these after itself. The next rounds then change neither its size nor
- * its blocks, so their syncs need no commit of the file system.
- */
-const ZEROS = Buffer.alloc(256 * 1024)
-const SMALL_ROUND_BYTES = ZEROS.length / 4
 /** Logs that flush together share a sync (shared-syncs.ts). More would take too long a turn of the event loop. */
 const FLUSHED_AT_ONCE = 128
 
@@ -223,8 +218,8 @@ const isCheaperInPlace = (sizeBytes: number, logs: number): boolean =>
 /** If the disk is full, the next round overwrites what was written of this one. */
 function write(target: JournalFile, round: Buffer): void {
   const end = target.position + round.length
-  const isPadded = end > target.sizeBytes && round.length < SMALL_ROUND_BYTES
-  target.file.write(isPadded ? [round, ZEROS] : [round], target.position)
-  if (isPadded) target.sizeBytes = end + ZEROS.length
+  const zeros = paddingFor(target.position, end, target.sizeBytes)
+  target.file.write(zeros ? [round, zeros] : [round], target.position)
+  if (zeros) target.sizeBytes = end + zeros.length
   target.position = end
 }

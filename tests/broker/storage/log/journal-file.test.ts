@@ -47,3 +47,20 @@ test.each([
   expect(readJournal(nodeFiles, directory, (round) => bad.push(round)).size).toBe(0)
   expect(bad).toEqual([{ file, position: 0, isDamaged }])
 })
+
+test.each([
+  ['is damaged if an earlier sync had made it longer', 2, true],
+  ['may be torn in the round that made it longer', 1, false],
+])('a file that ends too early %s', (_what, count, isDamaged) => {
+  const file = journalPath(directory, 0)
+  const intact = rounds(...Array.from({ length: count }, (_, offset) => copy('a', offset)))
+  writeFileSync(file, intact)
+  const bad: unknown[] = []
+  expect(
+    journaledEnd(
+      readJournal(nodeFiles, directory, (round) => bad.push(round)),
+      'a',
+    ),
+  ).toBe(count)
+  expect(bad).toEqual(isDamaged ? [{ file, position: intact.length, isDamaged }] : [])
+})
