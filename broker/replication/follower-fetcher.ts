@@ -431,7 +431,7 @@ export class FollowerFetcher {
       if (answer.errorCode !== 0) await this.#partitionFailed(entry, answer)
       else if (answer.divergingEpoch.epoch !== -1) {
         if (answer.removedUpTo > 0 && !entry.failing) this.#tellMissedRemovals(partition, answer)
-        await partition.truncateToDivergence(answer.divergingEpoch, leaderEpoch)
+        await partition.truncateToDivergence(answer.divergingEpoch, leaderEpoch, answer.removedUpTo > 0)
         // Unless tombstones were missed, only a damaged offset makes the leader refuse what it has sent in this epoch.
         isDamaged = entry.hasAppended && answer.removedUpTo <= 0
       } else {

@@ -598,25 +598,32 @@ export class Partition {
   /**
    * Truncates what the leader does not have (KIP-279). `diverging` is where this follower's last epoch ended
    * on the leader. The log is cut there, or where that epoch ends here if that is earlier. If the epoch is
-   * unknown here, the next lower one counts.
+   * unknown here, the next lower one counts. With `startsOver`, the leader wants a new copy of a compacted log.
    */
   async truncateToDivergence(
     diverging: { epoch: number; endOffset: number },
     leaderEpoch: number,
+    startsOver = false,
   ): Promise<void> {
     const own = this.log.endOffsetForEpoch(diverging.epoch)
     const offset = own.epoch === -1 ? diverging.endOffset : Math.min(own.endOffset, diverging.endOffset)
-    await this.truncateTo(offset, leaderEpoch)
+    await this.truncateTo(offset, leaderEpoch, startsOver)
   }
 
   /**
    * Does its work even if the log already ends at `wantedOffset`: an epoch that began there without a record
    * must be forgotten.
    */
-  async truncateTo(wantedOffset: number, leaderEpoch: number): Promise<void> {
+  async truncateTo(wantedOffset: number, leaderEpoch: number, startsOver = false): Promise<void> {
     if (wantedOffset < this.log.logEndOffset)
       await this.#options.metadata.logIsCut?.(this.topicId, this.index)
     if (this.#takeOver !== undefined) await this.#takenOver()
+    if (!this.#isFollowerIn(leaderEpoch)) return
+    const isKept =
+      wantedOffset < this.log.highWatermark &&
+      !startsOver &&
+      !this.topicConfig.get('unclean.leader.election.enable')
+    if (isKept) await this.#writes.track(this.#keepTail(wantedOffset))
     if (!this.#isFollowerIn(leaderEpoch)) return
     const { logEndOffset, highWatermark } = this.log
     const offset = Math.min(wantedOffset, logEndOffset)
@@ -627,6 +634,14 @@ export class Partition {
     if (offset < highWatermark) this.#logger.warn(fields, 'truncates below the high watermark')
     else this.#logger.info(fields, 'truncates to the leader')
     this.#notify()
+  }
+
+  async #keepTail(offset: number): Promise<void> {
+    const { highWatermark } = this.log
+    this.#logger.error(
+      { offset, highWatermark, files: await this.log.keepTail(offset) },
+      'the leader lacks acknowledged records, so this replica sets them aside. See docs/runbooks/restore-one-disk.md',
+    )
   }
 
   /** Drops all records, because the leader's log begins after the end of this one. */

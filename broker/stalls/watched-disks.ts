@@ -44,6 +44,7 @@ export class WatchedDisks {
     return {
       readFile: (path) => files.readFile(path),
       exists: (path) => files.exists(path),
+      isLink: (path) => files.isLink(path),
       stat: (path) => files.stat(path),
       list: (directory) => files.list(directory),
       removeAside: (path) => files.removeAside(path),

@@ -30,7 +30,7 @@ export function pooledFiles(files: Files, maxOpen = STORAGE_DESCRIPTORS, clock: 
     open: (path, options) => pool.open(path, options?.create ?? false),
     readFile: (path) => pool.withDescriptor(() => files.readFile(path)),
     exists: (path) => files.exists(path),
-    isLink: (path) => files.isLink?.(path) ?? false,
+    isLink: (path) => files.isLink(path),
     stat: (path) => files.stat(path),
     setModified: (path, modifiedMs) => files.setModified(path, modifiedMs),
     list: (directory) => pool.withDescriptor(() => files.list(directory)),

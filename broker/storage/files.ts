@@ -87,8 +87,8 @@ export interface Files {
   /** Has another thread load the file's inode, so that `stat` and `open` do not wait for the disk. Never rejects. */
   lookUp?(path: string): Promise<void>
   exists(path: string): boolean
-  /** Whether this is a symbolic link. Files that are only in memory lack this. */
-  isLink?(path: string): boolean
+  /** Whether this is a symbolic link. */
+  isLink(path: string): boolean
   /** Returns undefined if the file is missing. */
   stat(path: string): FileStat | undefined
   /** Sets the time that `stat` gives, until the next write. Does nothing to a file of another user. */

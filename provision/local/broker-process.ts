@@ -4,13 +4,14 @@
  */
 import { spawn } from 'node:child_process'
 import { copyFileSync, openSync, closeSync, statSync, truncateSync } from 'node:fs'
-import { mkdir, open, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, open, readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { typedProgram } from '../../common/runtime/as-typed.ts'
 import { NODE_ARGUMENTS } from '../../common/runtime/node-arguments.ts'
+import { replaceFile } from '../../common/runtime/replace-file.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { BrokerFiles, ProcessFiles } from './local-cluster.ts'
 import { identify, isRunning } from '../../common/runtime/process-identity.ts'
@@ -68,7 +69,7 @@ export async function startProcess(
 /** Kills the broker if it cannot be recorded, because no later command could find it. */
 async function record(files: ProcessFiles, identity: ProcessIdentity): Promise<void> {
   try {
-    await writeFile(files.pid, `${JSON.stringify(identity)}\n`)
+    await replaceFile(files.pid, `${JSON.stringify(identity)}\n`)
   } catch (error) {
     signal(identity, 'SIGKILL')
     throw error

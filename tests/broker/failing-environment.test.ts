@@ -1,5 +1,5 @@
 /** A broker continues to serve or recovers by itself when something that it depends on fails. */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { execa } from 'execa'
 import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
@@ -54,6 +54,15 @@ async function isMade(client: TestClient, name: string): Promise<boolean> {
   })
   return topics[0]?.errorCode === 0
 }
+
+test('a broker does not write into the mount point of a linked partition whose disk is missing', async () => {
+  const [logs, mountPoint] = [newPath('logs'), newPath('mount-point')]
+  for (const folder of [logs, mountPoint]) mkdirSync(folder)
+  symlinkSync(mountPoint, `${logs}/t-0`)
+  const broker = run({ overrides: { 'log.dirs': logs } })
+  await broker.exited
+  expect(JSON.stringify(broker.logs) + broker.stderr).toContain('leads to no partition')
+})
 
 test('a broker serves and stops normally if the disk for its log output is full', async () => {
   const port = await freePorts(1)

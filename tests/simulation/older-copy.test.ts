@@ -1,6 +1,8 @@
 /** The disk of broker 3 returns to an older copy, as docs/runbooks/restore-one-disk.md describes. */
 import { AlterPartitionReassignments } from '../../common/protocol/apis/alter-partition-reassignments.ts'
 import { GENERATION } from '../../broker/storage/directories/generation-file.ts'
+import { offsetFileName } from '../../broker/storage/file-names.ts'
+import { splitBatches } from '../../common/protocol/record-batch.ts'
 import { Scene } from './scene.ts'
 import { LOG_DIRECTORIES } from './simulated-broker.ts'
 
@@ -298,6 +300,35 @@ test(
       await scene.world.sleep(5_000)
       mend()
       expect(await scene.ends()).toEqual([700, 700, 700])
+    }),
+  TIMEOUT_MS,
+)
+
+test(
+  'if the quorum went back too and the intact replica comes too late, it keeps its records in a file',
+  () =>
+    scene.play({}, async () => {
+      await scene.write(100)
+      await scene.stop(3)
+      const [putBack, goBack] = [scene.broker(1).disk.backUp(), scene.quorum.backUp()]
+      await scene.write(600)
+      await scene.stop(2, 1)
+      putBack()
+      goBack()
+      await scene.serve(1, 3)
+      await scene.write(1)
+      await scene.serve(2)
+      expect(await scene.ends()).toEqual([101, 101, 101])
+      expect(scene.said('the leader lacks acknowledged records')).toBe(true)
+      const { disk } = scene.broker(2)
+      const kept = LOG_DIRECTORIES.flatMap(
+        (one) => disk.contentOf(`${one}/t-0/${offsetFileName(100, '.log')}.lost`) ?? [],
+      )
+      expect(
+        kept.flatMap((bytes) =>
+          splitBatches(bytes).map(({ baseOffset, lastOffset }) => [baseOffset, lastOffset]),
+        ),
+      ).toEqual([[100, 699]])
     }),
   TIMEOUT_MS,
 )

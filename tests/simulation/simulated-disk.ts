@@ -290,6 +290,7 @@ export class SimulatedDisk {
         const content = this.contentOf(file)
         return content && Buffer.from(content)
       },
+      isLink: () => false,
       exists: (name) => {
         process.mustLive()
         return this.#names.get(name) !== undefined || this.#directories.has(name)

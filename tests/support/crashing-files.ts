@@ -121,6 +121,10 @@ export class CrashingFiles implements Files {
     return this.#names.get(file)?.live
   }
 
+  isLink(): boolean {
+    return false
+  }
+
   exists(file: string): boolean {
     return this.#names.has(file) || this.#directories.has(file)
   }

@@ -100,6 +100,10 @@ export class FaultyFiles implements Files {
     return nodeFiles.stat(path)
   }
 
+  isLink(path: string): boolean {
+    return nodeFiles.isLink(path)
+  }
+
   exists(path: string): boolean {
     return nodeFiles.exists(path)
   }

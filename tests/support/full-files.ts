@@ -34,6 +34,10 @@ export class FullFiles implements Files {
     return this.#files.readFile(path)
   }
 
+  isLink(path: string): boolean {
+    return this.#files.isLink(path)
+  }
+
   exists(path: string): boolean {
     return this.#files.exists(path)
   }

@@ -160,9 +160,9 @@ export class LogDirectory {
     if (this.stoppedCleanly) return
     this.journaled = readJournal(this.#files, this.path, ({ isDamaged, ...fields }) => {
       if (!isDamaged) return this.completeness.forgetUnsynced()
-      this.#logger.warn(
+      this.#logger.error(
         fields,
-        'the journal is damaged from here on: other replicas must supply its later records',
+        'the journal is damaged: the records in that part are lost, unless their segments or other replicas have them. See docs/runbooks/damaged-records.md',
       )
       this.completeness.forget()
     })
@@ -379,7 +379,7 @@ export class LogDirectory {
 
   /** The folder that a link leads to stays, because it may be a mount point. */
   #filesBehindLink(path: string): string[] {
-    const entries = this.#files.isLink?.(path) ? this.#files.list(path) : []
+    const entries = this.#files.isLink(path) ? this.#files.list(path) : []
     return entries.flatMap(({ name, isDirectory }) => (isDirectory ? [] : `${path}/${name}`))
   }
 

@@ -3,11 +3,13 @@ import { basename } from 'node:path'
 import { parsePartitionDirectory, PARTITION_METADATA } from '../file-names.ts'
 import type { Files } from '../files.ts'
 import { markerOf, missingJournals } from '../log/journal-file.ts'
+import { COMPLETE_SINCE } from './completeness.ts'
 
 /** Throws an error that says what to do. Changes nothing. */
 export function mustBeWhole(files: Files, directory: string): void {
   const entries = files.list(directory)
-  const hasHiddenFiles = entries.some(({ name }) => name.startsWith('.') && name !== '.lock')
+  // Release 0.6 removes a journal, but not its marker.
+  const hasHiddenFiles = entries.some(({ name }) => name === COMPLETE_SINCE)
   const journals = hasHiddenFiles ? [] : missingJournals(files, directory)
   if (journals.length > 0) {
     throw new Error(
@@ -17,7 +19,7 @@ export function mustBeWhole(files: Files, directory: string): void {
   }
   for (const { name, isDirectory } of entries) {
     const link = `${directory}/${name}`
-    if (parsePartitionDirectory(name) === undefined || !files.isLink?.(link)) continue
+    if (parsePartitionDirectory(name) === undefined || !files.isLink(link)) continue
     // The mount point of a missing disk is an empty folder.
     if (
       isDirectory &&

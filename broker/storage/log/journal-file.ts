@@ -5,15 +5,16 @@
  *   round        CRC-32C of the entries uint32 | size of the entries uint32 | entries
  *   entry        size of the key uint16 | size of the batches uint32 | key | batches, as the segment has them
  *   end          an entry whose key is "end KEY", and that has an offset int64 in the place of batches
- *   journal-N.exists   empty. It shows that `.journal-N` is missing, as in a copy that has left out hidden files.
+ *   journal-N.exists   the file's salt. It also shows that `.journal-N` is missing, as in a copy that has left out hidden files.
  *
- * An entry without batches voids the earlier entries and ends with its key.
+ * An entry without batches voids the earlier entries and ends with its key. Each round begins with such an entry, whose
+ * key is the salt. A record may look like a round, but no client knows the salt. So it finds the rounds after a damaged one.
  */
 import { dirname } from 'node:path'
 import { crc32c } from '../../../common/protocol/crc32c.ts'
 import { readInt64, writeInt64 } from '../../../common/protocol/int64.ts'
 import { type BatchView, eachBatch } from '../../../common/protocol/record-batch.ts'
-import type { Files } from '../files.ts'
+import { type Files, replaceFile } from '../files.ts'
 
 const NAME = /^\.journal-(\d+)$/
 const MARKER = /^journal-(\d+)\.exists$/
@@ -21,6 +22,7 @@ const END = 'end '
 const MAX_KEY_BYTES = 512
 const ROUND_HEADER_BYTES = 8
 const ENTRY_HEADER_BYTES = 6
+const SALT_AT = ROUND_HEADER_BYTES + ENTRY_HEADER_BYTES
 const ZEROS = Buffer.alloc(256 * 1024)
 const SMALL_ROUND_BYTES = ZEROS.length / 4
 
@@ -61,10 +63,9 @@ export function markerOf(path: string): string {
 }
 
 /** Makes the name of a new file durable, and then its marker. */
-export async function markJournal(files: Files, path: string): Promise<void> {
+export async function markJournal(files: Files, path: string, salt: string): Promise<void> {
   await files.syncDirectory(dirname(path))
-  files.open(markerOf(path), { create: true }).close()
-  await files.syncDirectory(dirname(path))
+  await replaceFile(files, markerOf(path), salt)
 }
 
 /** Removes the marker, and then the file. */
@@ -75,7 +76,10 @@ export async function removeJournal(files: Files, path: string): Promise<void> {
   }
 }
 
-export function encodeRound(entries: readonly JournalEntry[]): Buffer {
+export const voidEntry = (key: string): JournalEntry => ({ key, batches: Buffer.alloc(0) })
+
+export function encodeRound(salt: string, given: readonly JournalEntry[]): Buffer {
+  const entries = [voidEntry(salt), ...given]
   const size = entries.reduce(
     (sum, { key, batches }) => sum + ENTRY_HEADER_BYTES + key.length + batches.length,
     0,
@@ -127,44 +131,43 @@ function* entriesIn(file: Buffer, round: number, end: number): Generator<Journal
   }
 }
 
-/**
- * Whether the bytes at `position` were synced, so that no power cut has torn them. Only ends and one round of copies
- * wait for a sync at a time. What this finds is not used otherwise, because a record may look like a round.
- */
-function wasSynced(file: Buffer, position: number): boolean {
-  let later = 0
-  for (let at = position; at < file.length && later < 2;) {
-    const end = endOfRound(file, at)
-    if (end !== undefined && entriesIn(file, at, end).some(({ key }) => !key.startsWith(END))) later += 1
-    at = end ?? at + 1
+type OnBadRound = (bad: { file: string; position: number; isDamaged: boolean }) => void
+
+/** Yields the entries of a file's intact rounds. A round is written only after the sync of the round before it. */
+function* entriesOf(files: Files, path: string, onBadRound?: OnBadRound): Generator<JournalEntry> {
+  const file = files.readFile(path) ?? Buffer.alloc(0)
+  const salt = files.readFile(markerOf(path))
+  let [position, paddedBytes, syncedBytes] = [0, 0, 0]
+  let damagedAt: number | undefined
+  for (;;) {
+    const end = endOfRound(file, position)
+    if (end === undefined) {
+      const later = salt?.length ? file.indexOf(salt, position + SALT_AT + 1) : -1
+      if (later === -1) break
+      damagedAt ??= position
+      position = later - SALT_AT
+      continue
+    }
+    yield* entriesIn(file, position, end)
+    syncedBytes = paddedBytes
+    const zeros = paddingFor(position, end, paddedBytes)
+    if (zeros) paddedBytes = end + zeros.length
+    position = end
   }
-  return later === 2
+  const isDamaged = damagedAt !== undefined || file.length < syncedBytes
+  if (isDamaged || file.subarray(position).some((byte) => byte !== 0))
+    onBadRound?.({ file: path, position: damagedAt ?? position, isDamaged })
 }
 
-/** Returns the entries of each key, oldest first. Reads each file up to its first round that is torn or damaged. */
-export function readJournal(
-  files: Files,
-  directory: string,
-  onBadRound?: (bad: { file: string; position: number; isDamaged: boolean }) => void,
-): Map<string, Buffer[]> {
+/** Returns the entries of each key, oldest first. Leaves out rounds that are torn or damaged. */
+export function readJournal(files: Files, directory: string, onBadRound?: OnBadRound): Map<string, Buffer[]> {
   const journaled = new Map<string, Buffer[]>()
   for (const path of journalPaths(files, directory)) {
-    const file = files.readFile(path) ?? Buffer.alloc(0)
-    let [position, paddedBytes, syncedBytes] = [0, 0, 0]
-    for (let end; (end = endOfRound(file, position)) !== undefined; position = end) {
-      // A round is written only after the sync of the round before it.
-      syncedBytes = paddedBytes
-      const zeros = paddingFor(position, end, paddedBytes)
-      if (zeros) paddedBytes = end + zeros.length
-      for (const { key, batches } of entriesIn(file, position, end)) {
-        if (batches.length === 0) for (const voided of [key, END + key]) journaled.delete(voided)
-        else if (journaled.has(key)) journaled.get(key)!.push(batches)
-        else journaled.set(key, [batches])
-      }
+    for (const { key, batches } of entriesOf(files, path, onBadRound)) {
+      if (batches.length === 0) for (const voided of [key, END + key]) journaled.delete(voided)
+      else if (journaled.has(key)) journaled.get(key)!.push(batches)
+      else journaled.set(key, [batches])
     }
-    if (file.length < syncedBytes) onBadRound?.({ file: path, position, isDamaged: true })
-    else if (file.subarray(position).some((byte) => byte !== 0))
-      onBadRound?.({ file: path, position, isDamaged: wasSynced(file, position) })
   }
   return journaled
 }

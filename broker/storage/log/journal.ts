@@ -7,6 +7,7 @@
  * A file is retired when it is full, and at each checkpoint: its logs flush, their recovery points are written, and it is removed.
  * There are at most two files. If both are full, logs flush for themselves.
  */
+import { randomBytes } from 'node:crypto'
 import { atOnce } from '../../../common/runtime/at-once.ts'
 import type { Logger } from '../../../common/runtime/logger.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
@@ -20,6 +21,7 @@ import {
   markJournal,
   paddingFor,
   removeJournal,
+  voidEntry,
 } from './journal-file.ts'
 
 export const JOURNAL_FILE_BYTES = 32 * 1024 * 1024
@@ -52,6 +54,7 @@ export interface Copy {
 
 interface JournalFile {
   readonly file: OpenFile
+  readonly salt: string
   readonly logs: Map<string, JournaledLog>
   position: number
   sizeBytes: number
@@ -134,16 +137,16 @@ export class Journal {
     const isOpen = !this.#isFull && !this.#isStopped
     const copies = isOpen ? copiesOf(logs) : []
     const ends = isOpen ? [...noted].filter((log) => log.durableOffset() !== undefined) : []
-    const entries: JournalEntry[] = [...voided].map((key) => ({ key, batches: Buffer.alloc(0) }))
+    const entries: JournalEntry[] = [...voided].map(voidEntry)
     for (const [{ key }, { batches }] of copies) entries.push({ key, batches })
     for (const log of ends) entries.push(endEntry(log.key, log.durableOffset()!))
     if (entries.length === 0) return
     const target = (this.#current ??= this.#create())
     for (const [log] of copies) target.logs.set(log.key, log)
     for (const log of ends) target.logs.set(log.key, log)
-    write(target, encodeRound(entries))
+    write(target, encodeRound(target.salt, entries))
     await target.file.sync()
-    if (!target.hasDurableName) await markJournal(this.#files, target.file.path)
+    if (!target.hasDurableName) await markJournal(this.#files, target.file.path, target.salt)
     target.hasDurableName = true
     for (const [, copy] of copies) copy.synced()
   }
@@ -154,7 +157,8 @@ export class Journal {
 
   #create(): JournalFile {
     const file = this.#files.open(journalPath(this.#health.path, this.#made++), { create: true })
-    return { file, logs: new Map(), position: 0, sizeBytes: 0, hasDurableName: false }
+    const salt = randomBytes(12).toString('base64')
+    return { file, salt, logs: new Map(), position: 0, sizeBytes: 0, hasDurableName: false }
   }
 
   /** Retires the oldest file. Never rejects: after a failure the file stays, and the next call tries again. */

@@ -14,6 +14,7 @@ import { isSealed } from '../../../common/protocol/sealed-batch.ts'
 import { AppendPreparation } from './append-preparation.ts'
 import { checkCopied, checkReplicated } from './append-rules.ts'
 import { Backfill } from './backfill.ts'
+import { keepTail } from './kept-tail.ts'
 import type { EpochEnd, EpochStart, LeaderEpochs } from './leader-epochs.ts'
 import { LogBounds } from './log-bounds.ts'
 import { LogCopies } from './log-copies.ts'
@@ -781,6 +782,13 @@ export class PartitionLog {
       if (offset > this.logStartOffset && offset < this.logEndOffset) await this.#readAheadOfCut(offset)
       await this.#bounds.truncateTo(offset).finally(() => this.#removals.lowerTo(this.logEndOffset))
     })
+  }
+
+  /** Copies the records from `offset` on to files that the broker does not read. Resolves to their paths. */
+  keepTail(offset: number): Promise<string[]> {
+    return this.#guard.exclusive(() =>
+      keepTail(this.#options.files, this.directory, this.#segments.all, offset),
+    )
   }
 
   /** A truncation builds the producer state again, from the start of the segment that it leaves active. */

@@ -4,6 +4,7 @@
  */
 import { dirname } from 'node:path'
 import { BATCH_HEADER_BYTES } from '../../../common/protocol/record-batch.ts'
+import { copyRange } from '../copy-range.ts'
 import { LOST, offsetFileName } from '../file-names.ts'
 import type { Files, OpenFile } from '../files.ts'
 import type { Boundary } from './batch-check.ts'
@@ -11,7 +12,6 @@ import { BatchScanner, CHUNK_BYTES } from './batch-scanner.ts'
 import type { Segment } from './segment.ts'
 
 const [MAGIC, MAGIC_AT] = [2, 16]
-const COPY_BYTES = 1024 * 1024
 
 /** Intact batches in a row. */
 export interface Run {
@@ -35,35 +35,18 @@ export async function splitAtDamage(
     const runs = runsAfter(file, bad, limit)
     for (const [index, { position, offset }] of [bad, ...runs.map(({ end }) => end)].entries()) {
       const end = runs[index]?.start.position ?? file.size()
-      if (offset < limit && position < end) await copy(files, file, [position, end], pathOf(offset) + LOST)
+      if (offset < limit && position < end)
+        await copyRange(files, file, [position, end], pathOf(offset) + LOST)
     }
     // The last one first, because after a crash only the runs before the next segment are found again.
     for (const { start, end } of runs.toReversed()) {
-      await copy(files, file, [start.position, end.position], pathOf(start.offset))
+      await copyRange(files, file, [start.position, end.position], pathOf(start.offset))
       files.setModified(pathOf(start.offset), writtenMs)
     }
     return runs.map(({ start }) => start.offset)
   } finally {
     file.close()
   }
-}
-
-async function copy(
-  files: Files,
-  source: OpenFile,
-  [from, to]: [number, number],
-  path: string,
-): Promise<void> {
-  const target = files.open(`${path}.tmp`, { create: true })
-  try {
-    for (let at = from; at < to; at += COPY_BYTES)
-      target.write([read(source, at, Math.min(COPY_BYTES, to - at))], at - from)
-    await target.sync()
-  } finally {
-    target.close()
-  }
-  files.rename(target.path, path)
-  await files.syncDirectory(dirname(path))
 }
 
 /** See `splitAtDamage`. */

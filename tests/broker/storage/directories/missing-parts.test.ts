@@ -58,6 +58,12 @@ describe('a copy without hidden files', () => {
     expect(await valuesIn(copy)).toBe('abc')
   })
 
+  test.each(['.keep', '.clock'])('is refused in a folder that had a file %s', async (name) => {
+    const copy = copyOf((await written()).cut)
+    execSync(`touch ${copy}/${name}`)
+    await expect(open(copy)).rejects.toThrow('hidden files')
+  })
+
   test('starts with the records of its segments if the original is gone', async () => {
     const copy = copyOf((await written()).cut)
     execSync((await adviceFor(copy))[1]!)

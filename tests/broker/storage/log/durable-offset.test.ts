@@ -91,7 +91,9 @@ describe.each<[string, () => Promise<void>]>([
   [
     'an end in the journal',
     async () =>
-      files.open(`${DIRECTORY}/.journal-9`, { create: true }).write([encodeRound([endEntry(KEY, 8)])], 0),
+      files
+        .open(`${DIRECTORY}/.journal-9`, { create: true })
+        .write([encodeRound('salt', [endEntry(KEY, 8)])], 0),
   ],
 ])('below %s', (_proof, prove) => {
   beforeEach(async () => {
@@ -200,6 +202,16 @@ test('the copies in the journal outlive the damaged batch that they continue', a
   overwrite(0, 66, Buffer.from('X'))
   await start()
   expect(picture()).toBe('-123')
+})
+
+test('the journal restores the copies after a damaged round, and the log knows what it lacks', async () => {
+  await append(6)
+  cutPower()
+  const journal = `${DIRECTORY}/.journal-0`
+  const third = clientBatch(['3']).subarray(-20)
+  files.open(journal).write([Buffer.from('X')], files.readFile(journal)!.indexOf(third))
+  await start()
+  expect([picture(), manager.syncedSince()]).toEqual(['012-45', undefined])
 })
 
 test('a hole above the durable offset is a torn write', async () => {

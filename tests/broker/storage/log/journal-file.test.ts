@@ -9,14 +9,18 @@ import {
   journaledEnd,
   type JournalEntry,
   journalPath,
+  markerOf,
   readJournal,
 } from '../../../../broker/storage/log/journal-file.ts'
 import { stampBatch } from '../../../../common/protocol/record-batch.ts'
 import { clientBatch } from '../../../support/log-scene.ts'
 
+const SALT = 'a secret'
+
 let directory: string
 beforeEach(() => {
   directory = mkdtempSync(path.join(tmpdir(), 'journal-file-'))
+  writeFileSync(markerOf(journalPath(directory, 0)), SALT)
 })
 afterEach(() => rmSync(directory, { recursive: true }))
 
@@ -26,7 +30,8 @@ function copy(key: string, offset: number): JournalEntry {
   return { key, batches }
 }
 
-const rounds = (...entries: JournalEntry[]): Buffer => Buffer.concat(entries.map((one) => encodeRound([one])))
+const rounds = (...entries: JournalEntry[]): Buffer =>
+  Buffer.concat(entries.map((one) => encodeRound(SALT, [one])))
 
 test('copies and ends show how far a log was durable, until they are voided', () => {
   const voided = { key: 'c', batches: Buffer.alloc(0) }
@@ -37,15 +42,28 @@ test('copies and ends show how far a log was durable, until they are voided', ()
 })
 
 test.each([
-  ['torn', 'nothing', [], false],
-  ['torn', 'what waited for the same sync', [endEntry('a', 2), copy('a', 2), endEntry('b', 1)], false],
-  ['damaged', 'a round that was synced', [copy('a', 1), copy('a', 2)], true],
-])('a bad round counts as %s if %s follows', (_as, _what, later, isDamaged) => {
+  ['torn', 'nothing', [], 0],
+  ['damaged', 'another round', [copy('a', 1)], 2],
+])('a bad round counts as %s if %s follows', (as, _what, later, end) => {
   const file = journalPath(directory, 0)
-  writeFileSync(file, rounds(copy('a', 0), ...later).fill(0, 0, 20))
+  writeFileSync(file, rounds(copy('a', 0), ...later).fill(0, 0, 30))
   const bad: unknown[] = []
-  expect(readJournal(nodeFiles, directory, (round) => bad.push(round)).size).toBe(0)
-  expect(bad).toEqual([{ file, position: 0, isDamaged }])
+  expect(
+    journaledEnd(
+      readJournal(nodeFiles, directory, (round) => bad.push(round)),
+      'a',
+    ),
+  ).toBe(end)
+  expect(bad).toEqual([{ file, position: 0, isDamaged: as === 'damaged' }])
+})
+
+test('a record that looks like rounds is not read as such', () => {
+  const forged = encodeRound('a guess', [copy('b', 7)])
+  const torn = rounds({ key: 'a', batches: Buffer.concat([forged, forged]) }).fill(0, 0, 30)
+  writeFileSync(journalPath(directory, 0), torn)
+  const bad: unknown[] = []
+  expect(readJournal(nodeFiles, directory, ({ isDamaged }) => bad.push(isDamaged)).size).toBe(0)
+  expect(bad).toEqual([false])
 })
 
 test.each([
