@@ -162,7 +162,7 @@ export function countSend(metrics: Metrics, frame: Buffer, ms: number): void {
 /** Copies field by field, because V8 is much slower at spreading a second object into the first. */
 function contextOf(
   parts: BrokerParts,
-  { clientHost, listener, signal, mute, lend, responseBytesLeft }: ConnectionInfo,
+  { clientHost, listener, signal, mute, lend, holdNext, responseBytesLeft }: ConnectionInfo,
   session: Session,
   apiVersion: number,
   clientId: string,
@@ -182,6 +182,7 @@ function contextOf(
     signal,
     mute,
     lend,
+    holdNext,
     responseBytesLeft,
     client,
     waitedMs: undefined,

@@ -3,9 +3,9 @@
  * have the batches, and with acks=-1 when all in-sync replicas have them. With acks=0 there is no response.
  *
  * Requests may overlap, so the handler passes their batches to the log before it waits for anything. This keeps the
- * order of the requests. There are two exceptions. A transactional batch may first have to wait for the coordinator
+ * order of the requests. There are three exceptions. A transactional batch may first have to wait for the coordinator
  * of its transaction (transaction-guard.ts). A large request is appended in several turns of the event loop, and
- * the next one waits for that.
+ * the next one waits for that. So it does while a request with acks=0 waits for a leadership to begin.
  *
  * The mirror sends the batches of another cluster, with `mirrorState` (docs/design/mirror.md).
  *
@@ -68,11 +68,14 @@ const MAX_BATCHES_IN_ONE_TURN = IN_ONE_TURN_UP_TO_BYTES / BATCH_HEADER_BYTES
 const BYTES_PER_TURN = 4 * 1024 * 1024
 /** The cost of a batch in addition to its size, in bytes. Even a small batch needs a write to a file of its own. */
 const BATCH_COST_BYTES = 64 * 1024
+/** How long a request with acks=0 waits for a leadership to begin, and how often it looks. */
+const TAKE_OVER = { withinMs: 5000, everyMs: 5 }
 
 export const produce: Handler<typeof Produce> = async (request, context) => {
   const topics = eachOnce(request.topicData)
   const production = new Production(request, context)
   const appends = appendsOf(topics, production)
+  if (request.acks === 0 && appends.some((append) => append.isEarly)) await untilLeading(appends, context)
   let sizeBytes = 0
   for (const { records } of appends) sizeBytes += records?.length ?? 0
   if (sizeBytes > IN_ONE_TURN_UP_TO_BYTES || appends.length > MAX_BATCHES_IN_ONE_TURN) {
@@ -86,6 +89,15 @@ export const produce: Handler<typeof Produce> = async (request, context) => {
   const leaders = answers.filter(({ currentLeader }) => currentLeader !== undefined)
   const leaderIds = leaders.map(({ currentLeader }) => currentLeader?.leaderId ?? -1)
   return { responses: byTopic(topics, answers), nodeEndpoints: leaderEndpoints(leaderIds, context) }
+}
+
+/** Clients hear of a leader before its log is open. With acks=0 they would not send the records again. */
+async function untilLeading(appends: readonly Append[], context: RequestContext): Promise<void> {
+  const { clock } = context
+  const deadlineMs = clock.monotonicMs() + TAKE_OVER.withinMs
+  context.admitNext ??= context.holdNext?.()
+  for (const append of appends)
+    while (append.isEarly && clock.monotonicMs() < deadlineMs) await clock.sleep(TAKE_OVER.everyMs)
 }
 
 /** One request. Collects the answers for its batches, so that the whole request needs only one promise. */
@@ -236,6 +248,10 @@ class Append implements AppendOutcome {
     if (data.mirrorState) this.#copy = { state: data.mirrorState, logStartOffset: data.logStartOffset }
     this.#transactionalId =
       !this.#copy && isTransactional(records) ? permittedTransaction(request, context) : null
+  }
+
+  get isEarly(): boolean {
+    return this.#production.context.replicas.isTakingOver(this.#name ?? '', this.#index)
   }
 
   /** Never throws. Only a transactional batch may wait before it is passed to the log. */

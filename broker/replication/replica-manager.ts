@@ -353,6 +353,15 @@ export class ReplicaManager {
     return this.#served(topic, index, currentLeaderEpoch, isServed)
   }
 
+  /** Whether the metadata names this broker as the leader, and it is still opening the log or taking over. */
+  isTakingOver(topic: string, index: number): boolean {
+    const { metadata, brokerId } = this.#options
+    const { id, partitions } = metadata.image.topics.get(topic) ?? {}
+    const partition = this.partition(topic, index)
+    const isLeading = partition?.topicId === id && partition?.isLeader === true
+    return !isLeading && partitions?.[index]?.leader === brokerId && !this.#offline.has(id, index)
+  }
+
   #served(
     topic: string,
     index: number,

@@ -17,6 +17,7 @@ interface Sent {
   readonly transactionalId?: string
   readonly expectedOffset?: number
   readonly expectedLeaderEpoch?: number
+  readonly holdNext?: () => () => void
   /** By partition index. */
   readonly records: Readonly<Record<number, Buffer | null>>
 }
@@ -41,7 +42,7 @@ async function send(sent: Sent): Promise<Awaited<ReturnType<typeof produce>>> {
       },
     ],
   }
-  return produce(request, broker.context(sent.version ?? 9))
+  return produce(request, { ...broker.context(sent.version ?? 9), holdNext: sent.holdNext })
 }
 
 /** Returns the index, error name and base offset of each partition in the response. */
@@ -206,6 +207,22 @@ test('throws an error with acks=0, so that the connection closes', async () => {
   await expect(send({ acks: 0, topic: 'nowhere', records: { 0: batchOfTexts(['x']) } })).rejects.toThrow(
     'acks=0',
   )
+})
+
+test('lets acks=0 wait until the log of a new topic is open, and holds the next request meanwhile', async () => {
+  const admitNext = jest.fn(() => broker.partition('new', 0))
+  const sent = Promise.withResolvers<unknown>()
+  const unsubscribe = broker.metadata.subscribe(({ topics }) => {
+    if (topics.get('new')?.partitions[0]?.leader !== broker.config.brokerId) return
+    unsubscribe()
+    sent.resolve(
+      send({ acks: 0, topic: 'new', records: { 0: batchOfTexts(['x']) }, holdNext: () => admitNext }),
+    )
+  })
+  await broker.createTopic('new', 1)
+  await sent.promise
+  expect(broker.partition('new', 0).log.logEndOffset).toBe(1)
+  expect(admitNext).toHaveReturnedTimes(1)
 })
 
 test('returns the original offset for a retried batch of an idempotent producer', async () => {
