@@ -670,7 +670,8 @@ const ENTRIES = {
     severity: 'critical',
     cause: 'their in-sync replicas are down or offline, or no controller has elected one yet.',
     why: 'clients cannot read or write them.',
-    fix: () => say('start the brokers that were in sync; if they are lost, see docs/runbooks/alarms.md'),
+    fix: () =>
+      say('start the brokers that were in sync; if they run or are lost, see docs/runbooks/alarms.md'),
   },
   'partitions-under-min-isr': {
     severity: 'critical',
