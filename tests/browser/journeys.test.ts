@@ -43,7 +43,7 @@ const VIEWS = [
   ['#/problems', /No problems|Cause/],
   ['#/alerts/rules', 'node-gone'],
   ['#/alerts/channels', 'No channels'],
-  ['#/settings', 'min.insync.replicas'],
+  ['#/settings', 'log.dirs'],
   ['#/moves', 'No replica is moving'],
   ['#/access', 'No users'],
   ['#/audit', 'session.allow-changes'],

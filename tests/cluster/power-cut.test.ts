@@ -220,7 +220,12 @@ async function lost(done: Acknowledged, bootstrap: string[]): Promise<typeof NOT
 
 async function lostRecords({ records }: Acknowledged, bootstrap: string[]): Promise<number> {
   const { client } = connect(bootstrap)
-  for (const topic of TOPICS) await client.waitUntilServed(topic, TIMEOUT_MS)
+  for (const topic of TOPICS) {
+    const isLed = async (): Promise<boolean> =>
+      (await client.partitions(topic)).every(({ leader }) => leader >= 0)
+    await waitUntil(isLed, `${topic} has leaders`, TIMEOUT_MS)
+    await client.waitUntilServed(topic, TIMEOUT_MS)
+  }
   const read = ['-C', '-b', bootstrap.join(), '-t', 'events', '-e', '-X', 'check.crcs=true', '-f', '%k %S\n']
   const found = new Set((await execa('kcat', read, { timeout: TIMEOUT_MS })).stdout.split('\n'))
   return records.filter((record) => !found.has(record)).length

@@ -228,17 +228,16 @@ export class WireClient {
    * with sequence numbers that no broker accepts.
    */
   async waitUntilServed(topic: string, timeoutMs = 60_000): Promise<void> {
-    const { brokers, topics } = await this.sendToAny(Metadata, 12, { topics: [{ name: topic }] })
-    const partitions = topics[0]?.partitions ?? []
-    for (const { nodeId, host, port } of brokers) {
-      const led = partitions.filter(({ leaderId }) => leaderId === nodeId)
-      const indexes = led.map(({ partitionIndex }) => partitionIndex)
-      await waitUntil(
-        () => this.#serves(`${host}:${port}`, topic, indexes).catch(() => false),
-        `broker ${nodeId} serves what it leads of ${topic}`,
-        timeoutMs,
-      )
+    const isServed = async (): Promise<boolean> => {
+      const { brokers, topics } = await this.sendToAny(Metadata, 12, { topics: [{ name: topic }] })
+      for (const { nodeId, host, port } of brokers) {
+        const led = (topics[0]?.partitions ?? []).filter(({ leaderId }) => leaderId === nodeId)
+        const indexes = led.map(({ partitionIndex }) => partitionIndex)
+        if (led.length > 0 && !(await this.#serves(`${host}:${port}`, topic, indexes))) return false
+      }
+      return true
     }
+    await waitUntil(() => isServed().catch(() => false), `the leaders of ${topic} serve it`, timeoutMs)
   }
 
   /**

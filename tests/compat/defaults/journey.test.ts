@@ -136,7 +136,10 @@ await describeWith(needs, 'programs with default settings', ([[[tools, spring], 
     return (isExactlyOnce ? numbers : [...new Set(numbers)]).sort((a, b) => a - b)
   }
 
-  const model = () => Object.fromEntries(services.map(({ application }) => [application.name, committed]))
+  const model = () =>
+    Object.fromEntries(
+      services.map(({ application }) => [application.name, committed.toSorted((a, b) => a - b)]),
+    )
 
   /** Waits until each has passed on all committed records. */
   async function results(): Promise<Record<string, number[]>> {

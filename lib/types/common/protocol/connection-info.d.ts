@@ -32,7 +32,7 @@ export interface ConnectionInfo {
     /** Stops reading the connection for this long (KIP-219). Requests in process are still answered. */
     readonly mute: (quietMs: number) => void;
     /** Keeps later requests from overlapping with the one that is being passed to the broker, until the result is called. */
-    readonly holdNext?: () => () => void;
+    readonly holdNext?: (() => () => void) | undefined;
 }
 /** The connection, as logins and sessions see it. */
 export interface ClientConnection extends ConnectionInfo {
