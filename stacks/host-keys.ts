@@ -29,7 +29,7 @@ export async function ensureHostKeys(
   await chmod(clusterFolder, 0o700)
   await chmod(folder, 0o700)
   // If cluster.yaml is in a repository, git must not add the private keys. The folder also has Terraform's state.
-  await writeFile(path.join(clusterFolder, '.gitignore'), '*\n')
+  await writeFile(path.join(clusterFolder, '.gitignore'), '*\n', { flush: true })
   const keys = await Promise.all(
     nodes.map(async (node) => [node, await ensureHostKey(path.join(folder, node))] as const),
   )
@@ -47,7 +47,7 @@ async function ensureHostKey(privateKeyFile: string): Promise<HostKeyFiles> {
     return { privateKeyFile, publicKey: (await readFile(publicKeyFile, 'utf8')).trim() }
   }
   const { privateKey, publicKey } = newKeyPair()
-  await writeFile(publicKeyFile, `${publicKey}\n`)
-  await writeFile(privateKeyFile, privateKey, { mode: 0o600 })
+  await writeFile(publicKeyFile, `${publicKey}\n`, { flush: true })
+  await writeFile(privateKeyFile, privateKey, { mode: 0o600, flush: true })
   return { privateKeyFile, publicKey }
 }

@@ -58,13 +58,15 @@ export async function writeClusterFile(answers: Answers, { file, resolve }: Writ
     ...(sshKey !== undefined && { identityFile: sshKey }),
   })
   assertGood(text, absolute)
-  await writeFile(absolute, asTyped(text), { flag: 'wx' }).catch((error: NodeJS.ErrnoException) => {
-    throw new ProvisionError(
-      error.code === 'EEXIST'
-        ? `${file} exists, and init overwrites nothing: edit it, or name another file with --cluster`
-        : `${file} cannot be written: ${error.message}`,
-    )
-  })
+  await writeFile(absolute, asTyped(text), { flag: 'wx', flush: true }).catch(
+    (error: NodeJS.ErrnoException) => {
+      throw new ProvisionError(
+        error.code === 'EEXIST'
+          ? `${file} exists, and init overwrites nothing: edit it, or name another file with --cluster`
+          : `${file} cannot be written: ${error.message}`,
+      )
+    },
+  )
   if (!inCheckout) await copyFile(SCHEMA, path.join(path.dirname(absolute), schema))
   return { file, name, next: nextSteps(machines, file) }
 }

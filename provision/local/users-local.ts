@@ -199,7 +199,7 @@ function textOf({ usersFile }: LocalCluster): string {
 }
 
 async function ensureFile({ usersFile }: LocalCluster): Promise<void> {
-  if (!existsSync(usersFile)) await writeFile(usersFile, asTyped(NEW_FILE))
+  if (!existsSync(usersFile)) await writeFile(usersFile, asTyped(NEW_FILE), { flush: true })
 }
 
 export function readImage(cluster: LocalCluster): Promise<MetadataImage | undefined> {

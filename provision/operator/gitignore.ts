@@ -6,5 +6,5 @@ export const GITIGNORE = '.gitignore'
 
 /** Makes git ignore everything in the folder. */
 export function hideFromGit(folder: string): Promise<void> {
-  return writeFile(path.join(folder, GITIGNORE), '*\n')
+  return writeFile(path.join(folder, GITIGNORE), '*\n', { flush: true })
 }

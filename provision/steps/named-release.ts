@@ -201,7 +201,7 @@ async function fetchFrom({ host }: Node, id: string, file: string): Promise<void
   const partial = `${file}.${process.pid}.partial`
   await mkdir(path.dirname(file), { recursive: true })
   try {
-    await writeFile(partial, Buffer.from(stdout, 'base64'))
+    await writeFile(partial, Buffer.from(stdout, 'base64'), { flush: true })
     await whileUnpacked(partial, id, async () => {})
     await rename(partial, file)
   } finally {
