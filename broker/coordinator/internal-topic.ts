@@ -8,7 +8,7 @@
  */
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import type { BrokerRegistration, MetadataImage, TopicImage } from '../metadata/image.ts'
-import { countNodes } from '../metadata/nodes.ts'
+import { countNodes, nodesOfCluster } from '../metadata/nodes.ts'
 import { StoreUnavailableError } from '../metadata/store.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
@@ -148,7 +148,8 @@ export class InternalTopic {
     const { spec, metadata, clock, replicationFactorIsSet } = this.#options
     const live = liveBrokers(metadata.image)
     if (live >= spec.replicationFactor) return spec.replicationFactor
-    if (replicationFactorIsSet || live === 0) throw this.#tooFewBrokers(live)
+    const isNodeDown = live < nodesOfCluster(metadata.image)
+    if (replicationFactorIsSet || isNodeDown || live === 0) throw this.#tooFewBrokers(live)
     const unchangedMs = clock.monotonicMs() - this.#brokersChangedAtMs
     if (unchangedMs < SETTLED_AFTER_MS) {
       throw new KafkaError(

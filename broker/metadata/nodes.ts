@@ -4,7 +4,7 @@
  */
 import type { Config } from '../config/config.ts'
 import { isBrokerOf } from '../../common/broker-ids.ts'
-import type { BrokerRegistration } from './image.ts'
+import type { BrokerRegistration, MetadataImage } from './image.ts'
 
 /** The registered brokers, by id. */
 export type BrokersOnNodes = ReadonlyMap<number, Pick<BrokerRegistration, 'node'>>
@@ -29,6 +29,13 @@ export function nodeOf(id: number, brokers: BrokersOnNodes): number {
 /** On how many nodes the brokers `ids` run. */
 export function countNodes(ids: readonly number[], brokers: BrokersOnNodes): number {
   return new Set(ids.map((id) => nodeOf(id, brokers))).size
+}
+
+/** A node that is down counts while it has replicas. Otherwise a topic of that moment would have too few for good. */
+export function nodesOfCluster({ brokers, topics }: MetadataImage): number {
+  const ids = new Set(brokers.keys())
+  for (const { partitions } of topics.values()) for (const id of partitions[0]?.replicas ?? []) ids.add(id)
+  return countNodes([...ids], brokers)
 }
 
 /** Says why these brokers cannot have the replicas of one partition. Undefined if each is on a node of its own. */

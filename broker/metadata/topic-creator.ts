@@ -3,7 +3,7 @@ import type { Config } from '../config/config.ts'
 import { assignReplicas } from './assignment.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import type { BrokerRegistration, TopicImage } from './image.ts'
-import { countNodes } from './nodes.ts'
+import { nodesOfCluster } from './nodes.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import { SerialQueue } from '../../common/runtime/queue.ts'
@@ -47,15 +47,11 @@ export class TopicCreator {
     return [...this.#options.metadata.image.brokers.values()].filter(({ shuttingDown }) => !shuttingDown)
   }
 
-  /** A node that is down counts while it has replicas. Otherwise a topic of that moment would have too few for good. */
   get defaultReplicationFactor(): number {
     const { config, metadata } = this.#options
     const wanted = config.get('default.replication.factor')
     if (config.isSet('default.replication.factor')) return wanted
-    const { brokers, topics } = metadata.image
-    const ids = new Set(brokers.keys())
-    for (const { partitions } of topics.values()) for (const id of partitions[0]?.replicas ?? []) ids.add(id)
-    return Math.min(wanted, Math.max(1, countNodes([...ids], brokers)))
+    return Math.min(wanted, Math.max(1, nodesOfCluster(metadata.image)))
   }
 
   /** Returns the replicas of each partition. Throws INVALID_PARTITIONS and INVALID_REPLICATION_FACTOR. */
