@@ -13,7 +13,7 @@ let project: string
 
 const FS = "const fs = await import('node:fs');"
 /** Uses two CPU seconds in a process whose parent has ended. */
-const DAEMON = `(await import('node:child_process')).execSync('(ulimit -t 2; while :; do :; done) &')`
+const DAEMON = `(await import('node:child_process')).execSync('(ulimit -t 3; while :; do :; done) &')`
 
 function run(...words: string[]): Promise<{ stdout: string; stderr: string; exitCode?: number }> {
   return execa(process.execPath, ['tests/run.ts', ...words], { cwd: project, reject: false })
