@@ -47,6 +47,7 @@ export function benchmarksPage(parts: Parts): string {
 
 This table compares brokerkit with Apache Kafka on one machine, whose cores the servers and their clients share. A single figure is from one
 run. A range covers the runs of that case. The last three rows are from [provisioned](#provisioned), which names its own machine.
+In [capacity](#capacity), both have their default settings, so only brokerkit syncs before it acknowledges. [durability](#durability) has the cost of that.
 
 ${headlineTable(parts)}
 
@@ -65,6 +66,7 @@ Each section has the command that repeats it, with the date and the machine. Bot
 Apache Kafka's own performance tools and kcat make the load. A number is the median of the rounds, after a warm-up that does not count. The
 ratio is ours / Apache Kafka's. Rates depend on what else the machine does, ratios less so.
 
+- In sections dated before 2027-01-05, neither server synced. A new run of those includes brokerkit's sync.
 - A GB is 10^9 bytes of record values before compression.
 - CPU time is that of the server process alone, from \`/proc\`. For both, it includes what the kernel needs to write a GB
   (\`bench/page-cost.ts\`).
