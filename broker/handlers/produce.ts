@@ -5,7 +5,7 @@
  * Requests may overlap, so the handler passes their batches to the log before it waits for anything. This keeps the
  * order of the requests. There are three exceptions. A transactional batch may first have to wait for the coordinator
  * of its transaction (transaction-guard.ts). A large request is appended in several turns of the event loop, and
- * the next one waits for that. So it does while a request with acks=0 waits for a leadership to begin.
+ * the next one waits for that. The next one also waits while a request with acks=0 waits for its leader's log.
  *
  * The mirror sends the batches of another cluster, with `mirrorState` (docs/design/mirror.md).
  *

@@ -16,7 +16,7 @@ export interface KnownDirectory {
   readonly gap?: readonly [from: number, to: number] | undefined
 }
 
-/** By the id of the directory. */
+/** The key is the id of a log directory. */
 export type KnownDirectories = ReadonlyMap<string, KnownDirectory>
 
 export class DirectoriesKey {

@@ -100,7 +100,7 @@ export interface ConnectionOptions {
   readonly onOpen?: OnOpen
   readonly onSlowSend?: OnSlowSend
   readonly onRefused?: OnRefused
-  /** Called once, when the connection is closed and no request waits any more. */
+  /** Called once, after the connection has closed and its queue of requests is empty. */
   readonly onClose: () => void
 }
 

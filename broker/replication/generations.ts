@@ -116,7 +116,7 @@ export class Generations {
     return gaps
   }
 
-  /** Whether the broker was reverted while it ran. It must not lead any more. */
+  /** Whether the broker was reverted while it ran. It must then stop leading. */
   get isReverted(): boolean {
     return this.#reverted !== undefined
   }

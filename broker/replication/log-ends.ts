@@ -46,7 +46,7 @@ export class LogEndsReport {
     return this.#needed(outdated, endOf)
   }
 
-  /** Publishes the ends that an election waits for, and withdraws those that none needs. */
+  /** Adds the log ends that an election needs to the registration, and removes the others. */
   review(outdated: ReplicaSet): void {
     const { metadata, replicas } = this.#options
     const registration = metadata.registration!

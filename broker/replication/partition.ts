@@ -618,8 +618,8 @@ export class Partition {
     if (wantedOffset < this.log.logEndOffset)
       await this.#options.metadata.logIsCut?.(this.topicId, this.index)
     if (this.#takeOver !== undefined) await this.#takenOver()
-    if (!this.#isFollowerIn(leaderEpoch)) return
     const isKept =
+      this.#isFollowerIn(leaderEpoch) &&
       wantedOffset < this.log.highWatermark &&
       !startsOver &&
       !this.topicConfig.get('unclean.leader.election.enable')

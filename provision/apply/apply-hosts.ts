@@ -106,7 +106,7 @@ export interface HostsPlan {
   readonly undone?: readonly Undone[]
   /** The last run that has changed the cluster. */
   readonly lastRun?: AppliedRun | null
-  /** Of the data disks that are mounted. */
+  /** The sync times of the mounted data disks. */
   readonly diskSyncs?: readonly DiskSync[]
   readonly remarks: readonly string[]
 }

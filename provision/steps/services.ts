@@ -58,7 +58,7 @@ export interface ReleasedHost extends PlannedHost {
   readonly forClients?: string
   /** How many brokers a new cluster would run on each host. Only if cluster.yaml says `auto`. */
   readonly automaticProcesses?: number
-  /** Of the data disks that preflight found mounted. Undefined if the brokers do not wait for their disks. */
+  /** The sync times that preflight measured. Undefined if the brokers do not wait for their disks. */
   readonly diskSyncs?: readonly DiskSync[] | undefined
   readonly masterKeys?: readonly KeptKey[]
   readonly bucket?: WantedBucket | undefined
