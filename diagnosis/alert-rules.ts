@@ -147,6 +147,13 @@ const TABLE = [
     hasNoNode: true,
     isEvent: true,
   },
+  {
+    name: 'records-set-aside',
+    summary: 'Records that may have been acknowledged are set aside',
+    after: '0s',
+    hasNoNode: true,
+    isEvent: true,
+  },
   { name: 'replica-incomplete', summary: 'Files were removed from a replica', after: '30s', hasNoNode: true },
   { name: 'disk-offline', summary: 'A log directory is offline', after: '0s' },
   {

@@ -20,16 +20,17 @@ export function removalProblems(
     .flatMap(({ broker, removed = [] }) => removed.map((one) => ({ ...one, broker })))
     .sort((a, b) => urgency(b) - urgency(a) || a.topic.localeCompare(b.topic) || a.partition - b.partition)
   const { lost, open } = Object.groupBy(reports, ({ state }) => (state === 'lost' ? state : 'open'))
-  const { kept, gone } = Object.groupBy(
+  const { kept, unsure, gone } = Object.groupBy(
     brokers
       .flatMap(({ broker, reverted = [] }) => reverted.map((one) => ({ ...one, broker })))
       .sort((a, b) => a.topic.localeCompare(b.topic) || a.partition - b.partition),
-    ({ setAside }) => (setAside ? 'kept' : 'gone'),
+    ({ setAside }) => (setAside === undefined ? 'gone' : setAside.isUnsure ? 'unsure' : 'kept'),
   )
   return [
     lost && lostRecords(lost),
     kept && setAsideRecords(kept),
     gone && olderCopies(gone),
+    unsure && unsureRecords(unsure),
     open && incompleteReplicas(open),
   ].filter((problem) => problem !== undefined)
 }
@@ -77,29 +78,42 @@ function lostRecords(reports: readonly Report[]): Problem {
 }
 
 function setAsideRecords(reports: readonly Reverted[]): Problem {
-  const ranges = [...new Set(reports.map((one) => rangeOf({ ...one, ...one.setAside! })))]
-  const isUnsure = reports.every(({ setAside }) => setAside!.isUnsure)
   return {
     kind: 'records-lost',
     about: 'set-aside',
-    names: { topics: topicsOf(reports) },
-    count: ranges.length,
-    text: `${isUnsure ? 'records that may have been acknowledged' : 'acknowledged records'} are lost: ${ranges.slice(0, NAMED_RANGES).join(', ')}${more(ranges.length - NAMED_RANGES, 'range')}`,
+    ...keptRanges(reports, 'acknowledged records are lost', 'Produce them again'),
     cause:
       'a replica without them has led and taken new records: after an unclean election, or because a disk or the quorum went back.',
     why: `consumers do not get them, and their offsets are used again.${missingState(reports)}`,
-    ...readAgain(reports),
   }
 }
 
-function readAgain(reports: readonly Reverted[]): Fix {
+function unsureRecords(reports: readonly Reverted[]): Problem {
+  const action = 'Produce only those again that the topic lacks and their producer counts as sent'
+  return {
+    kind: 'records-set-aside',
+    ...keptRanges(reports, 'records that may have been acknowledged are set aside', action),
+  }
+}
+
+function keptRanges(reports: readonly Reverted[], what: string, action: string): Omit<Problem, 'kind'> {
+  const ranges = [...new Set(reports.map((one) => rangeOf({ ...one, ...one.setAside! })))]
+  return {
+    names: { topics: topicsOf(reports) },
+    count: ranges.length,
+    text: `${what}: ${ranges.slice(0, NAMED_RANGES).join(', ')}${more(ranges.length - NAMED_RANGES, 'range')}`,
+    ...readAgain(reports, action),
+  }
+}
+
+function readAgain(reports: readonly Reverted[], action: string): Fix {
   const runbook = `${RESTORE_RUNBOOK}#the-leader-lacks-acknowledged-records`
-  const keeper = reports.find(({ setAside }) => setAside!.files.length > 0)
-  if (keeper === undefined) return say(`the disk had no room to keep them. Produce them again: ${runbook}`)
+  const keeper = reports.find((one) => one.setAside!.files.length > 0)
+  if (keeper === undefined) return say(`the disk had no room to keep them. ${action}: ${runbook}`)
   const file = keeper.setAside!.files[0]!
   // The tool reads only files with the name of a segment.
   const copy = `${String(keeper.offset).padStart(20, '0')}.log`
-  return fix`broker ${keeper.broker} has kept them. On its machine: [[cp ${shellWord(file)} ${copy}]], then [[kafka-dump-log --print-data-log --files ${copy}]]. Produce them again. For further files: ${runbook}`
+  return fix`broker ${keeper.broker} has kept them. On its machine: [[cp ${shellWord(file)} ${copy}]], then [[kafka-dump-log --print-data-log --files ${copy}]]. ${action}. For further files: ${runbook}`
 }
 
 function olderCopies(all: readonly Reverted[]): Problem {

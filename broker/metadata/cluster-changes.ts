@@ -61,7 +61,7 @@ export class ClusterChanges {
       this.controllerChanges += 1
     const changes = changedPartitions(image, delta, previous)
     this.#countIsrChanges(changes.filter(({ after }) => after.leader === brokerId))
-    if (controller?.brokerId === brokerId) this.#countElections(changes, image)
+    if (controller?.brokerId === brokerId) this.#countElections(changes)
   }
 
   #countIsrChanges(led: readonly Change[]): void {
@@ -85,13 +85,13 @@ export class ClusterChanges {
       this.#logger.info(described(over), 'enough replicas in sync again, acks=all is accepted')
   }
 
-  #countElections(changes: readonly Change[], image: MetadataImage): void {
+  #countElections(changes: readonly Change[]): void {
     const decided = changes.filter(({ before, after }) => after.leaderEpoch > before.leaderEpoch)
     // The removal of a replica begins a new epoch, too.
     const isRemoval = ({ before, after }: Change): boolean =>
       after.leader === before.leader && losesReplica(before, after.replicas)
     const elected = decided.filter((change) => change.after.leader !== NO_LEADER && !isRemoval(change))
-    const unclean = elected.filter(({ before, after }) => !holdersOf(before).has(after.leader))
+    const unclean = elected.filter(isUnclean)
     const offline = changes.filter(
       ({ before, after }) => before.leader !== NO_LEADER && after.leader === NO_LEADER,
     )
@@ -99,11 +99,11 @@ export class ClusterChanges {
     this.uncleanElections += unclean.length
     if (unclean.length > 0)
       this.#logger.warn(described(unclean), 'elected leaders that were not in sync, records may be lost')
-    const uncompared = elected.filter((change) => isUncompared(change, image))
+    const uncompared = elected.filter((change) => !isUnclean(change) && passesOver(change))
     if (uncompared.length > 0)
       this.#logger.warn(
         described(uncompared),
-        'elected the only in-sync replica that is back after a power cut. If its disk has lost records, the others may have to drop them too. See docs/runbooks/alarms.md',
+        'elected the only in-sync replica that is back after a power cut. Start the other one too, because it may have later records. See docs/runbooks/restore-one-disk.md',
       )
     if (offline.length > 0)
       this.#logger.warn(
@@ -113,13 +113,15 @@ export class ClusterChanges {
   }
 }
 
-/** Whether the new leader has lost power, and all replicas that could have more records are away. */
-function isUncompared({ before, after }: Change, { brokers }: MetadataImage): boolean {
-  const holders = holdersOf(before)
-  const others = [...holders.keys()].filter((id) => id !== after.leader)
-  const isComplete =
-    (brokers.get(after.leader)?.completeSince ?? 0) <= (holders.get(after.leader) ?? Infinity)
-  return !isComplete && others.length > 0 && !others.some((id) => brokers.has(id))
+function isUnclean({ before, after }: Change): boolean {
+  // A leader hands over to a replica that was passed over only if that has every acknowledged record.
+  const isHandedOver =
+    before.leader !== NO_LEADER && before.passedOver?.includes(after.leader) && !after.passedOver
+  return !holdersOf(before).has(after.leader) && !isHandedOver
+}
+
+function passesOver({ before, after: { passedOver = [] } }: Change): boolean {
+  return passedOver.some((id) => !before.passedOver?.includes(id))
 }
 
 /** Returns the partitions that existed before and have a new state. */

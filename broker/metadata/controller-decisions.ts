@@ -313,9 +313,11 @@ function byLogEnds(
     logEnd(id)?.isSynced === true && (broker(id)!.syncedSince ?? Infinity) <= holders.get(id)!
   // One synced replica would do, but its disk may have lost records unnoticed. So a second one must be back. If only one
   // machine could be that, it may never return, so the wait ends.
-  const hasGivenUp = nodesOf(away) === 1 && holding.some(hasWaited)
-  const areEnough = nodesOf(holding) > 1 || away.length === 0 || hasGivenUp
-  if (holding.some(isSynced) && holding.every(logEnd) && areEnough) return elected
+  if (holding.some(isSynced) && holding.every(logEnd)) {
+    if (nodesOf(holding) > 1 || away.length === 0) return elected
+    if (nodesOf(away) === 1 && holding.some(hasWaited))
+      return { ...elected, passedOver: [...new Set([...(partition.passedOver ?? []), ...away])] }
+  }
   const isEndToCome = (id: number): boolean => !logEnd(id) && broker(id)!.hasMoreLogEnds === true
   if (away.length > 0 || (holding.length > 1 && holding.some(isEndToCome))) return undefined
   // The other replicas may lack records that this one has.

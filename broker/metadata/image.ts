@@ -106,8 +106,8 @@ export interface PartitionImage {
    */
   readonly eligible?: ReadonlyMap<number, number>
   /**
-   * Replicas that had every acknowledged record, and were away at an unclean election. Any of their records may have been
-   * acknowledged. Each is listed until it is in sync again. Absent if there are none.
+   * Replicas that had every acknowledged record, and were away at an unclean election, or when one replica was elected alone
+   * after a power cut. Any of their records may have been acknowledged. Each is listed until it is in sync again. Absent if there are none.
    */
   readonly passedOver?: readonly number[]
   /**

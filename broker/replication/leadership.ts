@@ -251,7 +251,7 @@ export class Leadership {
     if (this.#isProposing || this.#brokers.epoch(replica.id) !== replica.brokerEpoch) return true
     this.#options.logger.warn(
       { follower: replica.id, offset },
-      'a follower has acknowledged records that this leader lacks, so it takes over. See docs/runbooks/restore-one-disk.md',
+      'a follower has records that this leader lacks, so it takes over. See docs/runbooks/restore-one-disk.md',
     )
     // As a possible member of the ISR, the follower holds the high watermark until the outcome is known.
     this.#followers.get(replica.id)!.endOffset = -1

@@ -681,11 +681,14 @@ export class Partition {
     const { log, highWatermark } = this
     const endOffset = this.#acknowledgedEnd
     const files = await log.keepTail(offset)
-    const setAside = { endOffset, files, ...(offset >= highWatermark && { isUnsure: true }) }
-    await this.#options.reverted?.add(log, { offset, setAside })
-    this.#logger.error(
+    const isUnsure = offset >= highWatermark
+    await this.#options.reverted?.add(log, {
+      offset,
+      setAside: { endOffset, files, ...(isUnsure && { isUnsure }) },
+    })
+    this.#logger[isUnsure ? 'warn' : 'error'](
       { offset, endOffset, highWatermark, files },
-      'the leader lacks acknowledged records, so this replica sets them aside. See docs/runbooks/restore-one-disk.md',
+      `the leader lacks ${isUnsure ? 'records that may have been acknowledged' : 'acknowledged records'}, so this replica sets them aside. See docs/runbooks/restore-one-disk.md`,
     )
   }
 

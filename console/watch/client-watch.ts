@@ -30,6 +30,7 @@ const OF_ALL_BROKERS = [
   'clients-refused',
   'clients-throttled',
   'records-lost',
+  'records-set-aside',
   'replica-incomplete',
   'state-nearly-full',
 ]

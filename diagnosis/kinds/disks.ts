@@ -104,6 +104,15 @@ export const DISKS_KINDS = {
     alert: 'records-lost',
     isLoss: true,
   },
+  'records-set-aside': {
+    severity: 'warning',
+    cause:
+      'they were the last records of a broker that crashed, and another replica has led without them: alone after a power cut, or by an unclean election.',
+    why: 'consumers do not get them. After a power cut they were acknowledged only if the other disk has lost synced records.',
+    fix: () => say('follow docs/runbooks/restore-one-disk.md#the-leader-lacks-acknowledged-records'),
+    alert: 'records-set-aside',
+    isLoss: true,
+  },
   'replica-incomplete': {
     severity: 'warning',
     cause: 'files were removed from a log directory.',

@@ -176,7 +176,10 @@ test(
     await cluster.start(2)
     await waitUntil(async () => (await problems()).length > 0, 'the loss is reported')
     const [problem] = await problems()
-    expect(problem!.text).toBe('records that may have been acknowledged are lost: offsets 0 to 0 of orders-0')
+    expect(problem).toMatchObject({
+      kind: 'records-set-aside',
+      text: 'records that may have been acknowledged are set aside: offsets 0 to 0 of orders-0',
+    })
     expect(await printedBy(commandsIn(problem!))).toEqual(['last'])
   },
   TIMEOUT_MS,

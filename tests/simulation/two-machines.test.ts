@@ -111,45 +111,49 @@ test(
   TIMEOUT_MS,
 )
 
-describe('a disk has lost records unnoticed, and leads because the only other in-sync replica stays off', () => {
-  async function leadAlone(): Promise<void> {
-    await scene.stop(3)
-    await scene.poll(() => scene.states[0]!.isr.length === 2)
-    await scene.write(100)
-    const putBack = scene.broker(1).disk.backUp()
-    for (const count of [300, 300]) await scene.write(count)
-    cutPower()
-    putBack()
-    await scene.serve(1, 3)
-    await scene.poll(() => scene.states[0]!.leader === 1 && scene.states[0]!.isr.includes(3))
-    expect(scene.said('is an older copy')).toBe(false)
-  }
+// No replica has heard that the last batch was acknowledged.
+describe.each([[[300, 300]], [[600]]])(
+  'a disk has lost the batches %j unnoticed, and leads because the only other in-sync replica stays off',
+  (lostBatches) => {
+    async function leadAlone(): Promise<void> {
+      await scene.stop(3)
+      await scene.poll(() => scene.states[0]!.isr.length === 2)
+      await scene.write(100)
+      const putBack = scene.broker(1).disk.backUp()
+      for (const count of lostBatches) await scene.write(count)
+      cutPower()
+      putBack()
+      await scene.serve(1, 3)
+      await scene.poll(() => scene.states[0]!.leader === 1 && scene.states[0]!.isr.includes(3))
+      expect(scene.said('is an older copy')).toBe(false)
+    }
 
-  test(
-    'the intact replica takes over when it returns',
-    () =>
-      scene.play({}, async () => {
-        await leadAlone()
-        await scene.serve(2)
-        expect(await scene.ends()).toEqual([700, 700, 700])
-        expect(scene.said('sets them aside')).toBe(false)
-      }),
-    TIMEOUT_MS,
-  )
+    test(
+      'the intact replica takes over when it returns',
+      () =>
+        scene.play({}, async () => {
+          await leadAlone()
+          await scene.serve(2)
+          expect(await scene.ends()).toEqual([700, 700, 700])
+          expect([scene.said('sets them aside'), scene.said('records may be lost')]).toEqual([false, false])
+        }),
+      TIMEOUT_MS,
+    )
 
-  test(
-    'it sets its records aside if others were acknowledged in their place',
-    () =>
-      scene.play({}, async () => {
-        await leadAlone()
-        await scene.write(1)
-        await scene.serve(2)
-        expect(await scene.ends()).toEqual([101, 101, 101])
-        expect(scene.said('sets them aside')).toBe(true)
-      }),
-    TIMEOUT_MS,
-  )
-})
+    test(
+      'it sets its records aside if others were acknowledged in their place',
+      () =>
+        scene.play({}, async () => {
+          await leadAlone()
+          await scene.write(1)
+          await scene.serve(2)
+          expect(await scene.ends()).toEqual([101, 101, 101])
+          expect(scene.said('sets them aside')).toBe(true)
+        }),
+      TIMEOUT_MS,
+    )
+  },
+)
 
 test(
   'a topic without sync waits for the third machine',

@@ -260,6 +260,13 @@ function withRemoved(more: Pick<RemovedRecords, 'state' | 'consumers'>): Cluster
   )
 }
 
+function withUnsureRecords(): ClusterFacts {
+  const setAside = { endOffset: 7, files: [], isUnsure: true }
+  const reverted = [{ topic: 'orders', partition: 0, offset: 5, isCompacted: false, setAside }]
+  const healthy = withSymptoms([]).nodes.flatMap((node) => node.host?.symptoms ?? [])
+  return facts(host({ symptoms: healthy.map((one) => ({ ...one, reverted })) }))
+}
+
 function withTopic(name: string, replicas: number[]): ClusterFacts {
   const entries = {
     [`/brokers/topics/${name}`]: encodeTopic({ id: 'axG99n83Suy3ANMlsalfZA', assignment: [replicas] }),
@@ -294,6 +301,7 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     withRemoved({ state: 'lost' }),
     { severity: 'critical', why: expect.stringContaining('State may be missing') },
   ],
+  ['records-set-aside', withUnsureRecords(), { severity: 'warning', node: null }],
   ['replica-incomplete', withRemoved({ state: 'copying' }), { severity: 'warning' }],
   ['replica-incomplete', withRemoved({ state: 'no-space', consumers: 'wait' }), { severity: 'critical' }],
   ['heap-fills', withSymptoms([], 90), { node: 2, severity: 'critical' }],
