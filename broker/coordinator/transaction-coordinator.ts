@@ -227,19 +227,24 @@ function createShards(
   markers: MarkerSender,
 ): StateTopic<TransactionShard> {
   const { config, replicas, metadata, newProducerId, clock, logger } = options
+  const served = new Set<number>()
   return new StateTopic({
     topic: TRANSACTIONS_TOPIC,
     replicas,
-    createOwner: (index, append, leaderEpoch) =>
-      new TransactionShard({
+    createOwner: (index, append, leaderEpoch) => {
+      const hasServedBefore = served.has(index)
+      served.add(index)
+      return new TransactionShard({
         coordinatorEpoch: leaderEpoch,
+        hasServedBefore,
         append,
         markers,
         newProducerId,
         limits: options.limits,
         clock,
         logger: logger.child({ partition: index }),
-      }),
+      })
+    },
     isLeaderOf: (index) =>
       metadata.image.topics.get(TRANSACTIONS_TOPIC)?.partitions[index]?.leader === config.brokerId,
     // Otherwise this broker could send markers for an outcome that is then lost, and end only half of a transaction.

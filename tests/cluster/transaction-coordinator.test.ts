@@ -2,6 +2,15 @@
  * Three real brokers. The transaction coordinator is killed at each step of a transaction. The transaction is
  * whole or absent, and its producer continues.
  */
+import { Kafka, logLevel } from 'kafkajs'
+
+import { AddPartitionsToTxn } from '../../common/protocol/apis/add-partitions-to-txn.ts'
+import { AlterPartitionReassignments } from '../../common/protocol/apis/alter-partition-reassignments.ts'
+import { ElectLeaders } from '../../common/protocol/apis/elect-leaders.ts'
+import { EndTxn } from '../../common/protocol/apis/end-txn.ts'
+import { DescribeTransactions } from '../../common/protocol/apis/describe-transactions.ts'
+import { errorName } from '../../common/protocol/errors.ts'
+import { TestClient } from '../support/test-client.ts'
 import {
   committedValues,
   type ProducerIdentity,
@@ -155,3 +164,82 @@ test(
   },
   TIMEOUT_MS,
 )
+
+describe('before transaction version 2, the coordinator moves away and back', () => {
+  /** Makes the broker the coordinator of all ids, and resolves with the state of this one. */
+  async function coordinateAt(id: number, transactionalId: string): Promise<string> {
+    const [name, indexes] = ['__transaction_state', [0, 1, 2]]
+    const replicas = [id, ...used.cluster.ids.filter((other) => other !== id)]
+    await used.client.sendToAny(AlterPartitionReassignments, 0, {
+      topics: [{ name, partitions: indexes.map((partitionIndex) => ({ partitionIndex, replicas })) }],
+    })
+    const leadsAll = async (address: string) =>
+      (await used.client.partitions(name, address)).every(({ leader }) => leader === id)
+    await waitUntil(
+      async () => {
+        const topicPartitions = [{ topic: name, partitions: indexes }]
+        await used.client.sendToAny(ElectLeaders, 2, { electionType: 0, topicPartitions, timeoutMs: 30_000 })
+        return (await Promise.all(used.cluster.bootstrap.map(leadsAll))).every(Boolean)
+      },
+      `broker ${id} leads`,
+      STEP_TIMEOUT_MS,
+    )
+    const described = async () =>
+      (
+        await used.client.send(used.cluster.address(id), DescribeTransactions, 0, {
+          transactionalIds: [transactionalId],
+        })
+      ).transactionStates[0]!
+    await waitUntil(async () => (await described()).errorCode === 0, `broker ${id} has read the state`)
+    return (await described()).transactionState
+  }
+
+  test(
+    'a delayed commit does not end the next transaction, and a repeated one does',
+    async () => {
+      const transactionalId = 'delayed'
+      const producer = new TransactionalProducer(used.client, transactionalId)
+      await producer.init()
+      const { producerId, producerEpoch } = producer.identity
+      await coordinateAt(1, transactionalId)
+      const old = await TestClient.connect(used.cluster.address(1))
+      await coordinateAt(2, transactionalId)
+      await used.client.send(used.cluster.address(2), AddPartitionsToTxn, 3, {
+        v3AndBelowTransactionalId: transactionalId,
+        v3AndBelowProducerId: producerId,
+        v3AndBelowProducerEpoch: producerEpoch,
+        v3AndBelowTopics: [{ name: TOPIC, partitions: [0] }],
+      })
+      await coordinateAt(1, transactionalId)
+      const request = { transactionalId, producerId, producerEpoch, committed: true }
+      const end = async () => errorName((await old.request(EndTxn, 3, request)).errorCode)
+      expect(await end()).toBe('CONCURRENT_TRANSACTIONS')
+      expect(await coordinateAt(1, transactionalId)).toBe('Ongoing')
+      expect(await end()).toBe('NONE')
+      old.close()
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'kafkajs, which repeats no commit, succeeds',
+    async () => {
+      const transactionalId = 'kafkajs'
+      await used.client.createTopic('moved', { assignment: [[1, 2, 3]] })
+      await used.client.waitForIsr('moved', 3)
+      const kafka = new Kafka({ brokers: [...used.cluster.bootstrap], logLevel: logLevel.NOTHING })
+      const producer = kafka.producer({ transactionalId })
+      await producer.connect()
+      try {
+        const open = await producer.transaction()
+        await open.send({ topic: 'moved', messages: [{ value: 'moved' }] })
+        for (const id of [1, 2, 1]) await coordinateAt(id, transactionalId)
+        await expect(open.commit()).resolves.toBeUndefined()
+      } finally {
+        await producer.disconnect()
+      }
+      await untilCommitted('moved', ['moved'])
+    },
+    TIMEOUT_MS,
+  )
+})

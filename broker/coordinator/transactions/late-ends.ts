@@ -9,22 +9,31 @@
 export interface Origin {
   readonly openedMs: number
   readonly receivedMs: number
+  /** The client sends each EndTxn once, so it has no delayed one, and a refusal would fail its commit. */
+  readonly neverRepeats: boolean
 }
 
 export class LateEnds {
   /** When the newest connection of this transaction was opened. */
-  #newestMs = Number.NEGATIVE_INFINITY
+  #newestMs: number | undefined
+  #returnedMs = Number.NEGATIVE_INFINITY
   #refused: { readonly openedMs: number; readonly atMs: number } | undefined
 
   /** Connections from before `openedMs` may have been given up. */
   continuedOn(openedMs: number): void {
-    this.#newestMs = Math.max(this.#newestMs, openedMs)
+    this.#newestMs = Math.max(this.#newestMs ?? openedMs, openedMs)
+  }
+
+  /** This broker coordinates the id again, and has not seen on which connection its transaction began. */
+  returned(nowMs: number): void {
+    this.#returnedMs = nowMs
   }
 
   /** Whether the producer must repeat this EndTxn before it counts. */
-  mustBeRepeated({ openedMs, receivedMs }: Origin, nowMs: number): boolean {
+  mustBeRepeated({ openedMs, receivedMs, neverRepeats }: Origin, nowMs: number): boolean {
+    const newestMs = this.#newestMs ?? (neverRepeats ? openedMs : this.#returnedMs)
     const isRepeated = openedMs === this.#refused?.openedMs && receivedMs > this.#refused.atMs
-    if (openedMs >= this.#newestMs || isRepeated) return false
+    if (openedMs >= newestMs || isRepeated) return false
     this.#refused = { openedMs, atMs: nowMs }
     return true
   }

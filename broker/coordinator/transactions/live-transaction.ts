@@ -53,6 +53,12 @@ export class LiveTransaction {
     this.#options = options
   }
 
+  /** Continues a transaction from the log. `hasServedBefore`: this process may have been sent requests for it earlier. */
+  resume(hasServedBefore: boolean): void {
+    if (hasServedBefore) this.#lateEnds.returned(this.#options.clock.monotonicMs())
+    this.tell({ kind: 'resume' })
+  }
+
   /** An EndTxn of transaction version 2 needs no `origin`. */
   async ask(request: TransactionRequest, origin?: Origin): Promise<Reply> {
     if (origin !== undefined && request.kind === 'add') this.#lateEnds.continuedOn(origin.openedMs)

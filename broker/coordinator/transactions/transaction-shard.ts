@@ -21,6 +21,8 @@ import { type Holder, Holders } from '../holders.ts'
 export interface TransactionShardOptions {
   /** The leader epoch of the partition. A later coordinator has a higher one. */
   readonly coordinatorEpoch: number
+  /** This process has coordinated the partition in an earlier epoch. */
+  readonly hasServedBefore: boolean
   readonly append: AppendState
   readonly markers: Pick<MarkerSender, 'send'>
   /** Resolves with an id that no producer has had. */
@@ -84,7 +86,7 @@ export class TransactionShard implements StateOwner {
       const keyTypes = [...this.#unknownKeyTypes]
       this.#options.logger.warn({ keyTypes }, 'records of unknown types were skipped')
     }
-    for (const transaction of this.#transactions.values()) transaction.tell({ kind: 'resume' })
+    for (const transaction of this.#transactions.values()) transaction.resume(this.#options.hasServedBefore)
   }
 
   stop(): void {

@@ -14,6 +14,11 @@ export async function fencedAs<T>(knowsFenced: boolean, action: () => Promise<T>
 }
 
 /** Lets the coordinator tell a delayed request of an older producer from its next transaction. */
-export function originOf({ session, receivedMs, clock }: RequestContext): Origin {
-  return { openedMs: session.openedMs, receivedMs: receivedMs?.() ?? clock.monotonicMs() }
+export function originOf({ session, receivedMs, clock, apiVersion }: RequestContext): Origin {
+  return {
+    openedMs: session.openedMs,
+    receivedMs: receivedMs?.() ?? clock.monotonicMs(),
+    // That is kafkajs. After a failed EndTxn, its producer takes no further transaction.
+    neverRepeats: apiVersion === 1 && session.library === '',
+  }
 }
