@@ -4,7 +4,10 @@
 export const REPEATED = '__brokerkit.repeated'
 /** A JSON array of the fields whose values the row may not have had at this event. Postgres has not sent them. */
 export const INEXACT = '__brokerkit.inexact'
-/** A JSON object of the values that rows have from before a column was added, where its schema would suggest another one. */
+/**
+ * A JSON object with a ColumnPast for each column that older events may lack, and null for each one that was dropped. It leaves out a
+ * nullable column without a default that began as null.
+ */
 export const OLDER_VALUES = '__brokerkit.older.values'
 /** The row is from a snapshot, and other rows may have its key. */
 export const SHARED_KEY = '__brokerkit.shared.key'
@@ -16,6 +19,15 @@ export const LEFT_ROWS = '__brokerkit.left.rows'
 export const TRUNCATION = '__brokerkit.truncation'
 /** Releases up to 0.6 have stored such events. They have a placeholder, and the row's delete or a snapshot follows. */
 export const SUPERSEDED = '__brokerkit.superseded'
+
+export interface ColumnPast {
+  /** Its former names. */
+  readonly names?: readonly string[] | undefined
+  /** The value that the rows got when it was added, as JsonConverter writes it. Absent unless that is known, and was the same for all. */
+  readonly json?: string | undefined
+  /** For a decimal in `json`. */
+  readonly scale?: number | undefined
+}
 
 /** The number of the truncation, if these are the headers of its tombstone. With TRUNCATED: of a later event. */
 export function truncationOf(

@@ -1,7 +1,7 @@
 /** Decodes the keys and values of Debezium's change events. A column gets the same JavaScript value from each converter. */
 import { Buffer } from 'node:buffer'
 
-import { OLDER_VALUES } from '../common/change-headers.ts'
+import { type ColumnPast, OLDER_VALUES } from '../common/change-headers.ts'
 import { CONNECT_DECIMAL, type Meaning, meaningOf, type Members } from '../common/logical-types.ts'
 import { refillAdvice } from './reset-advice.ts'
 import { exactNumber, type Serde, shown, text } from './serdes.ts'
@@ -101,27 +101,47 @@ export function rowDecoder(
   }
 }
 
-/**
- * The columns of an event, each with its value in a row from before the column. The connector's header has the values that it knows.
- * For the others, it guesses null, the default if the column is NOT NULL, or undefined.
- */
-export function absentValuesOf(
+/** The columns of a topic's newest event, and what they were in older events. */
+export interface NewestColumns {
+  readonly columns: readonly {
+    readonly name: string
+    readonly formerNames: readonly string[]
+    /** What the rows got when the column was added, if that is known. */
+    readonly older: unknown
+    /** A value of its type: the default of its schema, or null if it is nullable. A computed default appears there as zero. */
+    readonly standIn: unknown
+  }[]
+  readonly dropped: readonly string[]
+}
+
+export function newestColumnsOf(
   { value: bytes, headers }: LastRecord,
   serde: Serde<unknown> | undefined,
-): Fields {
-  const { schema } = readerOf(serde, true)(bytes)
-  const values: Fields = {}
-  const members = serde?.schemas?.membersOf?.(bytes, 'after') ?? []
-  for (const [name, meaning, absent] of members)
-    values[name] = absent && absent() === undefined ? undefined : valueOf(plain(absent?.()), meaning)
-  for (const column of fieldOf(schema, 'after')?.fields ?? [])
-    values[column.field!] = column.optional
-      ? null
-      : (plain(parse(JSON.stringify(column.default ?? null)), column) ?? undefined)
+): NewestColumns {
   const header = headers.find(({ key }) => key === OLDER_VALUES)
-  const known = columnsOf(parse(String(header?.value ?? '{}')) as Fields, fieldOf(schema, 'after'), members)
-  for (const name in values) values[name] = known[name] ?? values[name]
-  return values
+  const pasts = new Map(
+    Object.entries(JSON.parse(String(header?.value ?? '{}')) as Record<string, ColumnPast | null>),
+  )
+  function columnOf(name: string, standIn: unknown, read: (value: unknown, scale?: number) => unknown) {
+    const past = pasts.get(name)
+    const older = past?.json === undefined ? undefined : read(parse(past.json), past.scale)
+    return { name, formerNames: past?.names ?? [], older: !past && standIn === null ? null : older, standIn }
+  }
+  const members = (serde?.schemas?.membersOf?.(bytes, 'after') ?? []).map(([name, meaning, absent]) =>
+    columnOf(
+      name,
+      absent && absent() === undefined ? undefined : valueOf(plain(absent?.()), meaning),
+      (value, scale) => valueOf(plain(value), scale === undefined ? meaning : { text: '', base64Scale: scale }),
+    ),
+  )
+  const fields = (fieldOf(readerOf(serde, true)(bytes).schema, 'after')?.fields ?? []).map((column) =>
+    columnOf(
+      column.field!,
+      plain(parse(JSON.stringify(column.default ?? null)), column) ?? (column.optional ? null : undefined),
+      (value) => plain(value, column),
+    ),
+  )
+  return { columns: [...members, ...fields], dropped: [...pasts.keys()].filter((name) => !pasts.get(name)) }
 }
 
 /** A placeholder says that a large value has not changed. This puts the former value in its place, or throws. */

@@ -1,6 +1,7 @@
 /** The way of a record between a connector and Kafka: its transforms and its converters. */
 import type { ConsumedRecord } from '../../client/consumer/partition-reader.ts'
 import type { Header, ProducerRecord } from '../../client/producer/record.ts'
+import { OLDER_VALUES } from '../../common/change-headers.ts'
 import type { Catalog } from '../config/catalog.ts'
 import { CONNECTOR_KEYS } from '../config/connector-keys.ts'
 import { CONDITION, type PARTS } from '../config/validation.ts'
@@ -124,7 +125,10 @@ export class Pipeline {
       if (typeof record?.topic !== 'string')
         throw new Error('A transform must return a record with a topic, or null. It must not be async.')
     }
-    return record
+    // That header describes the value's columns, and a transform may have hidden one.
+    return record.value !== given.value && record.headers?.some(({ key }) => key === OLDER_VALUES)
+      ? { ...record, headers: record.headers.filter(({ key }) => key !== OLDER_VALUES) }
+      : record
   }
 }
 

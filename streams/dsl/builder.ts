@@ -1,5 +1,6 @@
 /** Where a topology starts: the topics that it reads. */
-import { type Newest, untilTruncated, withAllColumns, withoutRepeats } from '../operators/captured-rows.ts'
+import { untilTruncated, withoutRepeats } from '../operators/captured-rows.ts'
+import { type Newest, withAllColumns } from '../operators/later-columns.ts'
 import { columnTypeCheck } from '../operators/column-types.ts'
 import { type Flow, read, repartition, type Settings, step, withTraits } from '../operators/flow.ts'
 import { type Table, tableOf } from '../operators/tables.ts'
@@ -105,7 +106,7 @@ export class StreamsBuilder {
       table,
       ...(events && {
         value: events.value,
-        preview: (last) => newest.set(last[0]!.topic, { last, absent: events.absentValuesOf(last[0]!) }),
+        preview: (last) => newest.set(last[0]!.topic, { last, ...events.newestColumnsOf(last[0]!) }),
       }),
     })
     if (!events) return flow

@@ -1,5 +1,5 @@
 /** The options that read a topic of change events as its database table. */
-import { absentValuesOf, type Fields, fillPlaceholders, keyDecoder, rowDecoder } from '../change-events.ts'
+import { fillPlaceholders, keyDecoder, type NewestColumns, newestColumnsOf, rowDecoder } from '../change-events.ts'
 import { capturedKey, json, type Serde } from '../serdes.ts'
 import { keyValueLayout, type Layout } from '../stores/layouts.ts'
 import type { LastRecord, StreamRecord } from '../topology/plan.ts'
@@ -33,7 +33,7 @@ export function keysLayout(topic: string, given: string | undefined): Layout {
 interface Events {
   /** It leaves placeholders to the next steps. */
   readonly value: Serde<unknown>
-  readonly absentValuesOf: (last: LastRecord) => Fields
+  readonly newestColumnsOf: (last: LastRecord) => NewestColumns
 }
 
 const eventSerdes = new WeakMap<Serde<unknown>, Events>()
@@ -70,7 +70,7 @@ export function captured<V = Record<string, unknown>, K = unknown>(
   )
   eventSerdes.set(value, {
     value: { ...value, decode },
-    absentValuesOf: (last) => absentValuesOf(last, given.value),
+    newestColumnsOf: (last) => newestColumnsOf(last, given.value),
   })
   return { ...others, key, value }
 }

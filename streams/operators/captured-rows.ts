@@ -1,45 +1,14 @@
 /** The first step behind a captured topic. It keeps a migration from changing results. */
 import { REPEATED, SHARED_KEY, SUPERSEDED, TRUNCATED } from '../../common/change-headers.ts'
 import { type Fields, snapshotRows } from '../change-events.ts'
-import type { Place } from '../errors.ts'
 import { truncationRefusal } from '../reset-advice.ts'
 import type { Layout } from '../stores/layouts.ts'
 import { hashOf } from '../topology/lineage.ts'
 import type { NodeContext, StreamRecord } from '../topology/plan.ts'
 import { columnTypeCheck } from './column-types.ts'
 import type { Operator } from './flow.ts'
-import { checkGuesses, guesses, guessesUsedBy } from './guessed-values.ts'
-
-/** For each topic: its last records at startup, and the value to use for each column that an older row lacks. */
-export type Newest = Map<string, { readonly last: readonly Place[]; readonly absent: Fields }>
 
 const has = ({ headers }: StreamRecord, name: string): boolean => headers.some(({ key }) => key === name)
-
-/** Gives older rows the columns that were added later. */
-export function withAllColumns(newest: Newest, next: Operator, isStream: boolean): Operator {
-  return (context) => {
-    const forward = next(context)
-    return (record) => {
-      if (!isStream && has(record, SUPERSEDED)) return
-      const [row, { topic, partition, offset }] = [record.value as Fields | null, context.place()!]
-      const { last = [], absent = {} } = newest.get(topic) ?? {}
-      // A later row lacks a column only because it was dropped.
-      const isEarlier = !last.some((one) => one.partition === partition && one.offset < offset)
-      const guessed: Fields = {}
-      let former: ReadonlyMap<string, string> | undefined
-      for (const column in row && isEarlier ? absent : {})
-        if (!Object.hasOwn(row!, column)) {
-          const name = (former ??= formerNames(Object.keys(row!), Object.keys(absent))).get(column)
-          const value = name === undefined ? absent[column] : row![name]
-          if (value !== undefined) row![column] = structuredClone(value)
-          // A column without a default that is NOT NULL stays undefined. JSON cannot keep that, and null is as wrong.
-          guessed[column] = value ?? null
-          if (isStream) guesses.set(row!, guessed)
-        }
-      forward(record)
-    }
-  }
-}
 
 /** Stops a table that has rows from before a TRUNCATE, because those get no deletes. */
 export const untilTruncated: Operator = (context) => (record) => {
@@ -54,20 +23,6 @@ export const untilTruncated: Operator = (context) => (record) => {
     passed.value = Math.max(passed.value, number)
   }
   context.forward(record)
-}
-
-/** Postgres adds columns only at the end. So other names at the same places before a common column are renames. */
-function formerNames(before: readonly string[], now: readonly string[]): Map<string, string> {
-  const names = new Map<string, string>()
-  let [start, formerStart] = [0, 0]
-  for (const [end, column] of now.entries()) {
-    const formerEnd = before.indexOf(column)
-    if (formerEnd < 0) continue
-    if (end - start === formerEnd - formerStart)
-      for (let at = start; at < end; at++) names.set(now[at]!, before[formerStart + at - start]!)
-    ;[start, formerStart] = [end + 1, formerEnd + 1]
-  }
-  return names
 }
 
 /** Leaves out the rows of a snapshot that the stream has had. Compaction may have left only the repeat, which must then pass. */
@@ -97,18 +52,13 @@ export function withoutRepeats(topics: readonly string[], keys: Layout): Operato
       ownChecks[topics.indexOf(topic)]!(record)
       const [read, isRepeat] = [snapshotRows.get(record.value as Fields), has(record, REPEATED)]
       const hasKey = record.key !== null && !has(record, SHARED_KEY)
-      const key = hasKey
-        ? keyOf(context, keys, record, read?.lsn ? `${read.lsn} ${runOf(record)}` : undefined)
-        : undefined
+      const isKnown = hasKey && noteKey(context, keys, record, read?.lsn ? `${read.lsn} ${runOf(record)}` : undefined)
       const isExact = hasKey && hasAllKeys
       const wasRead = wasReading(read?.writtenMs ?? 0) && isRepeat && !isExact
       const firstLsn = firstLsns[topics.indexOf(topic)]!
       if (firstLsn.value < 0) firstLsn.value = read?.lsn ?? 0
-      const row = record.value as Fields | null
-      if (read && (key?.isKnown || wasRead))
-        return key?.note(key.used && checkGuesses(context, key.used, row!))
-      const used = guessesUsedBy(() => context.forward(record), row)
-      key?.note(used)
+      if (read && (isKnown || wasRead)) return
+      context.forward(record)
       if (!isExact && read && (isRepeat || read.isIncremental || read.lsn !== firstLsn.value))
         warn(
           `passes on a snapshot of topic ${topic}, and cannot tell which rows it has had before. That does no harm to a copy, but a sum may count them twice. To get each row once, ${hasKey ? '' : 'key the topic by a primary key, and '}reset the application, which deletes its state.`,
@@ -117,28 +67,21 @@ export function withoutRepeats(topics: readonly string[], keys: Layout): Operato
   }
 }
 
-/** The snapshot that has brought a key, or true for a change. Beside it are the guesses that steps have used for the row's last event. */
-type KeyEntry = string | true | [origin: string | true, used: Fields]
-
 /**
- * `isKnown`: the stream has had the key, apart from this snapshot. No snapshot repeats a row, so a key that comes twice in one is
- * shared by two rows, or is read again after a failure or a rewind. `note` stores the key.
+ * Stores the key with the snapshot that has brought it, or true for a change. Returns whether the stream has had the key, apart from this
+ * snapshot. No snapshot repeats a row, so a key that comes twice in one is shared by two rows, or is read again after a failure or a rewind.
  */
-function keyOf(
+function noteKey(
   context: NodeContext,
   store: Layout,
   { key, value, timestamp }: StreamRecord,
   snapshot: string | undefined,
-): { isKnown: boolean; used: Fields | undefined; note: (used: Fields | undefined) => void } {
+): boolean {
   const [rows, packed] = [context.rows(store.name), store.keys.pack([context.place()!.topic, key])]
-  const entry = store.values.unpackNullable(rows.get(packed)?.value) as KeyEntry | null
-  const [origin, before] = Array.isArray(entry) ? entry : [entry]
-  function note(used: Fields | undefined): void {
-    if ((origin === null) === (value === null) && !before && !used) return
-    const own = origin ?? snapshot ?? true
-    rows.put(packed, store.values.packNullable(value === null ? null : used ? [own, used] : own), timestamp)
-  }
-  return { isKnown: origin !== null && origin !== snapshot, used: before, note }
+  const origin = store.values.unpackNullable(rows.get(packed)?.value) as string | true | null
+  if ((origin === null) !== (value === null))
+    rows.put(packed, store.values.packNullable(value === null ? null : (snapshot ?? true)), timestamp)
+  return origin !== null && origin !== snapshot
 }
 
 /** Two snapshots of a quiet database have the same place in the WAL, but not the same run of the connector's task. */

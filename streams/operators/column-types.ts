@@ -7,6 +7,10 @@ import type { NodeContext, StreamRecord } from '../topology/plan.ts'
 /** So many stored rows show the columns from before a restart. */
 const SAMPLE_ROWS = 100
 
+/** Follows the names of a column and its topic. */
+export const IS_NEW =
+  ', which is undefined in earlier rows. If no function uses it, nothing is wrong. Otherwise let the functions take undefined for the value that those rows have in the database, as with == null or ??.'
+
 export type RowCheck = (context: NodeContext, store: Layout | undefined) => (record: StreamRecord) => void
 
 /** Replaces placeholders by stored values, and warns once for each column that is new or gets another JavaScript type. */
@@ -33,7 +37,7 @@ export function columnTypeCheck(topic: string): RowCheck {
           )
       }
     }
-    const isNew = `, which is undefined in earlier rows. If no function uses it, nothing is wrong. Otherwise let the functions take undefined for the value that those rows have in the database, as with == null or ??.${store ? ` Or call POST /connectors/NAME/snapshot?table=${table} on a Connect worker. That updates the stored rows.` : ''}`
+    const isNew = `${IS_NEW}${store ? ` Or call POST /connectors/NAME/snapshot?table=${table} on a Connect worker. That updates the stored rows.` : ''}`
     const rows = store && context.rows(store.name)
     let sampled = 0
     for (const { value } of rows?.range('') ?? []) {

@@ -1,4 +1,5 @@
 /** A real connector captures one table through each converter, and `captured()` must give the same row. */
+import { OLDER_VALUES } from '../../common/change-headers.ts'
 import { avro, jsonSchema, protobuf, SchemaRegistry } from '../../schemas/api.ts'
 import { captured, KafkaStreams, StreamsBuilder } from '../../streams/api.ts'
 import { connectorOf } from '../connect/connectors/postgres/scenario.ts'
@@ -64,6 +65,8 @@ await describeWith(postgres, 'a captured row', (programs) => {
   test.each([
     ['JsonConverter', undefined],
     ['AvroConverter', avro],
+    ['ProtobufConverter', protobuf],
+    ['JsonSchemaConverter', jsonSchema],
   ])(
     'comes once in a stream, with the columns that were added later, with %s',
     async (converter, serdeOf) => {
@@ -88,7 +91,8 @@ await describeWith(postgres, 'a captured row', (programs) => {
       await server.query(`ALTER TABLE ${name} ADD gone timestamptz, ADD paid boolean NOT NULL DEFAULT false,
         ADD day date NOT NULL DEFAULT '2026-01-02', ADD price numeric(9, 2) NOT NULL DEFAULT 1.5, ADD big bigint NOT NULL DEFAULT 9007199254740993,
         ADD state text DEFAULT 'new', ADD due date DEFAULT '2026-01-02', ADD far bigint DEFAULT 9007199254740993,
-        ADD at timestamptz NOT NULL DEFAULT to_timestamp(60)`)
+        ADD at timestamptz NOT NULL DEFAULT to_timestamp(60), ADD fee numeric(9, 2) DEFAULT 2,
+        ADD fees numeric(9, 2)[] NOT NULL DEFAULT '{1}', ADD rate numeric NOT NULL DEFAULT 0.5`)
       await scene.values(topic, 2)
       await server.query(`INSERT INTO ${name} VALUES (2)`)
       const serde = serdeOf?.(new SchemaRegistry({ urls: url }))
@@ -117,11 +121,158 @@ await describeWith(postgres, 'a captured row', (programs) => {
           due: DAY,
           far: 9007199254740993n,
           at: '1970-01-01T00:01:00.000000Z',
+          fee: '2.00',
+          fees: ['1.00'],
+          rate: '0.5',
         })),
       )
     },
     120_000,
   )
+
+  type Row = Record<string, unknown>
+  /** Each table starts with the row { id: 1, amount: 10 }. The last item is what a replay adds to that row's first event. */
+  const MIGRATIONS: [table: string, sql: string, added: Row][] = [
+    ['renamed', 'ALTER TABLE $ RENAME amount TO cents', { cents: 10 }],
+    ['random', 'ALTER TABLE $ ADD token uuid NOT NULL DEFAULT gen_random_uuid()', {}],
+    ['volatile', 'ALTER TABLE $ ADD at timestamptz DEFAULT clock_timestamp()', {}],
+    ['dropped_default', 'ALTER TABLE $ ADD n float DEFAULT random(); ALTER TABLE $ ALTER n DROP DEFAULT', {}],
+    ['generated', 'ALTER TABLE $ ADD twice int GENERATED ALWAYS AS (2 * amount) STORED', {}],
+    [
+      'constants',
+      `ALTER TABLE $ ADD fee numeric(9, 2) DEFAULT 1.5, ADD rate numeric DEFAULT 0.25, ADD fees numeric(9, 2)[] DEFAULT '{-1}',
+        ADD tags text[] NOT NULL DEFAULT '{}', ADD raw bytea DEFAULT 'a', ADD odd float DEFAULT 'NaN'`,
+      { fee: '1.50', rate: '0.25', fees: ['-1.00'], tags: [], raw: 'YQ==', odd: 'NaN' },
+    ],
+    [
+      'required',
+      `ALTER TABLE $ ADD n int NOT NULL DEFAULT 3, ADD rate numeric NOT NULL DEFAULT 0.5; ALTER TABLE $ ALTER n DROP DEFAULT`,
+      { n: 3, rate: '0.5' },
+    ],
+    [
+      'backfill',
+      'ALTER TABLE $ ADD n int; UPDATE $ SET n = 7; ALTER TABLE $ ALTER n SET NOT NULL, ALTER n SET DEFAULT 5',
+      { n: null },
+    ],
+    ['rewritten', 'ALTER TABLE $ ADD n int; ALTER TABLE $ ALTER n TYPE bigint USING amount', {}],
+    ['replaced', 'ALTER TABLE $ DROP amount, ADD n int NOT NULL DEFAULT 3, ADD memo text', { n: 3, memo: null }],
+  ]
+
+  test.each([
+    ['JsonConverter', undefined],
+    ['AvroConverter', avro],
+  ])(
+    'has only true values after a migration, live and in a replay, and stops nothing, with %s',
+    async (converter, serdeOf) => {
+      const { url } = scene.keep(await startTestRegistry(scene.bootstrap))
+      const { rest } = await scene.worker('standalone', {
+        'key.converter': converter,
+        'value.converter': converter,
+        'schema.registry.url': url,
+      })
+      const name = `migrated_${converter.toLowerCase()}`
+      const tables = MIGRATIONS.map(([table]) => table)
+      const topicOf = (table: string) => `${name}.${name}.${table}`
+      const inEach = (sqls: string[]) =>
+        server.query(tables.map((table, at) => sqls.at(at % sqls.length)!.replaceAll('$', `${name}.${table}`)).join(';'))
+      await server.query(`CREATE SCHEMA ${name}`)
+      await inEach(['CREATE TABLE $ (id int PRIMARY KEY, amount int); INSERT INTO $ VALUES (1, 10)'])
+      await rest.put(
+        name,
+        connectorOf(server, name, {
+          'schema.include.list': name,
+          'table.poll.interval.ms': '100',
+          'topic.creation.default.retention.ms': '-1',
+        }),
+      )
+      for (const table of tables) await scene.values(topicOf(table), 1)
+
+      async function start(id: string, kind: 'stream' | 'table') {
+        const serde = serdeOf?.(new SchemaRegistry({ urls: url }))
+        const [builder, warnings] = [new StreamsBuilder(), [] as string[]]
+        const options = serde && { key: serde, value: serde }
+        for (const table of tables)
+          if (kind === 'table')
+            builder
+              .table(topicOf(table), captured<Row>({ ...options, store: table }))
+              .toStream()
+              .peek((row) => void (table === 'random' && (row!['token'] as string).length))
+          else
+            builder
+              .stream(topicOf(table), captured<Row>(options))
+              .groupBy(() => 'all', { name: table })
+              .aggregate<Row[]>(
+                () => [],
+                (rows, row) => [...rows, { ...row }],
+                table,
+              )
+        const streams = new KafkaStreams(builder.build(), {
+          'application.id': `${name}-${id}`,
+          'bootstrap.servers': scene.bootstrap,
+          'state.dir': scene.folder,
+          'max.task.idle.ms': 0,
+          'statestore.cache.max.bytes': 0,
+          onWarning: (message) => warnings.push(message),
+        })
+        scene.keep({ stop: () => streams.close() })
+        await streams.start()
+        const rowsOf = (table: string) =>
+          kind === 'stream'
+            ? (streams.store<string, Row[]>(table).get('all') ?? [])
+            : Array.from(streams.store<number, Row>(table).all(), ({ value }) => value)
+        const upTo = async (last: number) => {
+          const hasAll = () => tables.every((table) => rowsOf(table).some(({ id }) => id === last))
+          await Promise.race([streams.ended, waitUntil(hasAll, `${id} has the rows ${last}`, 60_000)])
+          return tables.map(rowsOf)
+        }
+        return { upTo, warnings }
+      }
+
+      const live = await start('live', 'stream')
+      await live.upTo(1)
+      await inEach(MIGRATIONS.map(([, sql]) => sql))
+      for (const table of tables) await scene.values(topicOf(table), 2)
+      await inEach(tables.map((table) => table === 'required' ? 'INSERT INTO $ VALUES (2, 0, 0)' : 'INSERT INTO $ VALUES (2)'))
+      const [first, liveRows] = [{ id: 1, amount: 10 }, await live.upTo(2)]
+      expect(liveRows.map(([row]) => row)).toEqual(tables.map(() => first))
+
+      const replay = await start('replay', 'stream')
+      expect(await replay.upTo(2)).toStrictEqual(
+        liveRows.map((rows, at) => rows.with(0, { ...first, ...MIGRATIONS[at]![2] })),
+      )
+      const warned = tables.filter((table) => replay.warnings.join().includes(`${topicOf(table)}, which is undefined`))
+      expect(warned).toEqual(['random', 'volatile', 'dropped_default', 'generated', 'rewritten'])
+
+      const copies = await (await start('tables', 'table')).upTo(2)
+      const [{ token }] = (await server.query(`SELECT token FROM ${name}.random WHERE id = 1`)) as [Row]
+      expect(Object.fromEntries(tables.map((table, at) => [table, copies[at]![0]]))).toMatchObject({
+        renamed: { cents: 10 },
+        random: { token },
+        generated: { twice: 20 },
+        constants: { fee: '1.50' },
+        backfill: { n: 7 },
+        rewritten: { n: 10 },
+      })
+    },
+    180_000,
+  )
+
+  test.each([
+    ['RegexRouter', { regex: '.*', replacement: '$0' }, true],
+    ['io.debezium.transforms.ExtractNewRecordState', {}, false],
+  ])('names older values only if its transform leaves the value alone: %s', async (type, keys, isNamed) => {
+    const name = `transformed_${isNamed}`
+    await server.query(`CREATE TABLE ${name} (id int PRIMARY KEY); INSERT INTO ${name} VALUES (1); ALTER TABLE ${name} ADD n int DEFAULT 7`)
+    const { rest } = await scene.worker('standalone')
+    await rest.put(name, connectorOf(server, name, {
+      'table.include.list': `public.${name}`,
+      transforms: 't',
+      ...Object.fromEntries(Object.entries({ type, ...keys }).map(([key, value]) => [`transforms.t.${key}`, value])),
+    }))
+    await scene.values(`${name}.public.${name}`, 1)
+    const [record] = await recordsOf(scene.bootstrap, `${name}.public.${name}`)
+    expect(record!.headers.some(({ key }) => key === OLDER_VALUES)).toBe(isNamed)
+  }, 120_000)
 
   describe('after a new nullable column in a quiet table', () => {
     async function capture(name: string, mode: string) {

@@ -1,9 +1,11 @@
 /** Asks Postgres about tables and types. The answers are those of today, while the slot may still send older changes. */
+import { withPast } from './column-past.ts'
 import { HiddenColumns } from './hidden-columns.ts'
-import { isCaptured, type TableName } from './names.ts'
+import { fullName, isCaptured, type TableName } from './names.ts'
 import type { Relation, RelationColumn } from './pgoutput.ts'
 import type { Session } from './session.ts'
 import { type Context, readsUnsent, type Settings } from './settings.ts'
+import type { ColumnShape, Shape } from './shapes.ts'
 import { withStableKey } from './stable-key.ts'
 import type { TableStates } from './table-states.ts'
 
@@ -56,8 +58,8 @@ export interface Column {
   readonly sources?: readonly string[] | undefined
   /** As SQL. */
   readonly default: string | null
-  /** The text that rows from before the column have. Postgres forgets it when it rewrites the table. */
-  readonly missing?: string | null | undefined
+  readonly older?: ColumnShape['older']
+  readonly formerNames?: readonly string[]
   /** What keys have instead. */
   readonly inKey?: Pick<Column, 'default' | 'isRequired' | 'type'> | undefined
   readonly hiding?: Hiding
@@ -66,11 +68,13 @@ export interface Column {
 export interface Description extends TableName {
   readonly columns: readonly Column[]
   readonly key: readonly string[]
+  /** The names of the columns that the task has seen go. */
+  readonly dropped?: readonly string[]
 }
 
 export type Described = TableName & Partial<Relation> & { readonly oid: number }
 type Attribute = RelationColumn &
-  Pick<Column, 'isRequired' | 'default' | 'isGenerated' | 'sources' | 'missing'>
+  Pick<Column, 'isRequired' | 'default' | 'isGenerated' | 'sources'> & Pick<ColumnShape, 'number'>
 type TypeRow = Omit<PostgresType, 'element'> & { readonly base: number; readonly item: number | null }
 
 const TABLES = `
@@ -93,14 +97,12 @@ const TABLES = `
   WHERE relkind IN ('r', 'p') AND nspname !~ '^(pg_|information_schema$)' ORDER BY nspname, relname`
 /** The dependencies of a generated column belong to its expression from Postgres 15 on, and to the column before. */
 const ATTRIBUTES = `
-  SELECT attname AS name, atttypid AS type, atttypmod AS modifier, attnotnull AS "isRequired", true AS "isIdentity",
+  SELECT attname AS name, attnum AS number, atttypid AS type, atttypmod AS modifier, attnotnull AS "isRequired", true AS "isIdentity",
     CASE attgenerated WHEN '' THEN pg_get_expr(adbin, adrelid) END AS "default", attgenerated <> '' AS "isGenerated",
-    (SELECT min((m.attmissingval::text::text[])[1]) FROM pg_attribute m WHERE m.attname = a.attname AND m.attrelid = ANY(tree)) AS missing,
     ARRAY(SELECT s.attname::text FROM pg_depend JOIN pg_attribute s ON (s.attrelid, s.attnum) = (refobjid, refobjsubid)
       WHERE a.attgenerated <> '' AND s.attgenerated = '' AND refclassid = 'pg_class'::regclass AND refobjid = $1
         AND (classid, objid, objsubid) IN (('pg_attrdef'::regclass, d.oid, 0), ('pg_class'::regclass, $1, a.attnum))) AS sources
-  FROM pg_attribute a LEFT JOIN pg_attrdef d ON (adrelid, adnum) = (attrelid, attnum),
-    (SELECT $1::oid || ARRAY(SELECT inhrelid FROM pg_inherits WHERE inhparent = $1) AS tree) own
+  FROM pg_attribute a LEFT JOIN pg_attrdef d ON (adrelid, adnum) = (attrelid, attnum)
   WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped ORDER BY attnum`
 /** The primary key, or else a unique index. */
 const KEY = `
@@ -161,7 +163,7 @@ export class Catalog {
   readonly #types = new Map<number, TypeRow>()
   readonly #history
 
-  /** With `states`, a description has what the task remembers of keys and of hidden columns. */
+  /** With `states`, a description has what the task remembers of keys, of hidden columns and of migrations. */
   constructor(session: Session, context?: Context, states?: TableStates) {
     this.#session = session
     this.#history = context &&
@@ -170,14 +172,16 @@ export class Catalog {
 
   /** What the slot said about the table at `lsn` wins, because it is as old as the changes. */
   async describe(table: Described, lsn?: number): Promise<Description> {
-    const description = await this.#describe(table)
+    const today = await this.#session.query<Attribute>(ATTRIBUTES, [table.oid])
+    let description = await this.#describe(table, today)
     if (!this.#history) return description
     const { context, states, hidden } = this.#history
+    const state = states.get(fullName(table))
+    if (state?.oid === table.oid && state.shape) description = withPast(description, JSON.parse(state.shape) as Shape, today)
     return withStableKey(await hidden.mark(description, table.oid, lsn), states, context.settings)
   }
 
-  async #describe(table: Described): Promise<Description> {
-    const today = await this.#session.query<Attribute>(ATTRIBUTES, [table.oid])
+  async #describe(table: Described, today: readonly Attribute[]): Promise<Description> {
     const columns: Column[] = []
     for (const { name, type, modifier, isIdentity } of table.columns ?? today) {
       const same = today.find((one) => one.name === name && one.type === type && one.modifier === modifier)
@@ -187,7 +191,6 @@ export class Catalog {
         isIdentity,
         isRequired,
         default: same?.default ?? null,
-        missing: same?.missing,
         isGenerated: same?.isGenerated,
         sources: same?.sources,
         type: await this.#type(type, modifier),

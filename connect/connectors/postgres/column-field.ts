@@ -14,7 +14,7 @@ export interface ColumnField extends Field {
   readonly column: Column
   /** The column's index in a row. */
   readonly at: number
-  /** What rows have from before the column was added. Undefined if that is unknown, or is no text, number or boolean. */
+  /** What the rows got when the column was added. Undefined if that is unknown. */
   readonly older: Value | undefined
   /** Whether an event can say that it lacks the value. */
   readonly hasPlaceholder: boolean
@@ -26,7 +26,7 @@ export function fieldOf(
   table: Description,
   at: number,
   use: 'key' | 'value of key' | 'value',
-  { settings, log, reportLoss }: Context,
+  { settings, properties, log, reportLoss }: Context,
 ): ColumnField | undefined {
   const column = table.columns[at]!
   const path = `${fullName(table)}.${column.name}`
@@ -63,25 +63,27 @@ export function fieldOf(
   const name = adjusted(column.name, settings['field.name.adjustment.mode'])
   // With Kafka's defaults, converters and transforms replace a null with the default of its schema.
   const keepsNull = settings[ON_DRIFT] === 'repair' && !column.isRequired
+  const older = olderValueOf(column, form)
+  // A registry refuses a new required field without a default. Migrations often drop the default once it has filled the rows.
+  // The schema of a key must not change, and a transform may make a key of any field.
+  const isFilled = column.isRequired && use === 'value' && !properties['transforms'] && (column.hiding?.rule ?? -1) < 0
   return {
     name,
-    schema: { ...form.schema, optional: !column.isRequired, default: keepsNull ? undefined : usual },
+    schema: { ...form.schema, optional: !column.isRequired, default: keepsNull ? undefined : (usual ?? (isFilled ? (older ?? undefined) : undefined)) },
     column,
     at,
     read,
-    older: olderValueOf(column, form),
+    older,
     hasPlaceholder: placeholder !== undefined,
   }
 }
 
-function olderValueOf({ missing }: Column, form: Form): Value | undefined {
-  if (typeof missing !== 'string' || ['bytes', 'array', 'map', 'struct'].includes(form.schema.type))
-    return undefined
+function olderValueOf({ older }: Column, form: Form): Value | undefined {
+  if (typeof older !== 'string') return older === null ? null : undefined
   try {
-    const value = form.read(missing)
-    return typeof value === 'number' && !Number.isFinite(value) ? undefined : value
+    return form.read(older)
   } catch {
-    // A row that has such a value fails the task.
+    // The column has another type now, or a row that has such a value fails the task.
     return undefined
   }
 }

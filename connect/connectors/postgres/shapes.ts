@@ -20,6 +20,8 @@ export interface ColumnShape {
   readonly version?: string
   /** Older rows got its default when the column was added. */
   readonly isFilled?: true
+  /** The text or the null that the rows got when it was added, or false if that is unknown. Absent if it may be as old as the table. */
+  readonly older?: string | null | false | undefined
   /** For a generated column: changes with its expression, and when the task begins to read it. */
   readonly formula?: string
   /** The values of the enums within its type, and the fields of the composite types there. Each has its oid. */
@@ -35,6 +37,8 @@ export interface Shape {
   /** The highest number that a column has ever had. */
   readonly width: number
   readonly columns: readonly ColumnShape[]
+  /** The names that columns had before they were renamed or dropped. */
+  readonly formerNames?: readonly Pick<ColumnShape, 'name' | 'number'>[]
   /** By the oid of the table, or of each partition. A rewrite makes a new file. */
   readonly files: Readonly<Record<string, string>>
   /** The partitions' names, by oid. Releases up to 0.5 have not stored them. */
@@ -57,6 +61,11 @@ const LABELS = `
 const FORM = `
   SELECT concat_ws(' ', b.typname, $4::jsonb ->> b.typname::text, CASE WHEN b.typname IN ('time', 'timestamp') THEN atttypmod BETWEEN 0 AND 3 END)
   FROM pg_type b WHERE b.oid IN (t.oid, t.typelem, t.typbasetype) AND $4::jsonb ? b.typname::text LIMIT 1`
+/** Postgres forgets attmissingval when it rewrites the table. A column with the xmin of the table's type was created with the table. */
+const OLDER = `
+  SELECT coalesce(to_jsonb(min((own.attmissingval::text::text[])[1])),
+    CASE WHEN a.attgenerated <> '' OR a.atthasdef AND a.xmin::text <> (SELECT xmin::text FROM pg_type WHERE oid = c.reltype) THEN 'false'::jsonb END)
+  FROM pg_attribute own WHERE own.attrelid = ANY(tree) AND own.attname = a.attname`
 const SHAPES = `
   SELECT c.oid, relnatts AS width, (${rowKeySql('c.oid', 'indisprimary')}) AS key, current_setting('server_version_num')::int / 10000 AS major,
     (SELECT r.oid FROM pg_publication_rel r WHERE prpubid = $2
@@ -68,6 +77,7 @@ const SHAPES = `
         'name', attname, 'number', attnum, 'type', typname, 'version', a.xmin::text,
         'form', (${FORM}),
         'isFilled', (SELECT bool_or(true) FROM pg_attribute own WHERE own.attrelid = ANY(tree) AND own.attname = a.attname AND own.atthasmissing),
+        'older', (${OLDER}),
         'formula', (SELECT d.oid || ' ' || $3 FROM pg_attrdef d WHERE attgenerated <> '' AND (adrelid, adnum) = (attrelid, attnum)),
         'labels', CASE WHEN t.oid >= ${FIRST_USER_OID} THEN (${LABELS}) END
       )) ORDER BY attnum), '[]') FROM pg_attribute a JOIN pg_type t ON t.oid = atttypid WHERE attrelid = c.oid AND attnum > 0) AS columns
@@ -128,10 +138,28 @@ function modesByType(settings: Settings): Record<string, string> {
 /** A copy still has the values of a dropped column. So its name is kept, in case it comes back. */
 export function withFormerColumns(before: Shape, now: Shape, lsn: number): Shape {
   const gone = before.columns.filter(({ name }) => !now.columns.some((column) => column.name === name))
+  const left = before.columns.filter(
+    ({ name, number }) => number > 0 && now.columns.find((one) => one.number === number)?.name !== name,
+  )
+  const formerNames = [...(before.formerNames ?? []), ...left.map(({ name, number }) => ({ name, number }))]
   return {
     ...now,
-    columns: [...now.columns, ...gone.map(({ name, until = lsn }) => ({ name, number: 0, until }))],
+    columns: [
+      ...now.columns.map((column) => ({ ...column, older: olderOf(column, before, now) })),
+      ...gone.map(({ name, until = lsn }) => ({ name, number: 0, until })),
+    ],
+    ...(formerNames.length > 0 && { formerNames }),
   }
+}
+
+/** Only the first look at a column can tell a column that began as null from one that a rewrite has filled. */
+function olderOf({ number, older, formula }: ColumnShape, before: Shape, now: Shape): ColumnShape['older'] {
+  const old = before.columns.find((one) => one.number === number)
+  if (old) return old.older === undefined ? older : old.older
+  // The settings had left it out.
+  if (number <= before.width) return false
+  if (typeof older === 'string') return older
+  return formula || rewritten(before, now).length > 0 ? false : null
 }
 
 /** The columns whose values may have changed without events. */

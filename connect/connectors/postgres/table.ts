@@ -6,6 +6,7 @@ import { withConfidential } from '../../plugin/confidential.ts'
 import type { Fields, Schema, Value } from '../../plugin/data.ts'
 import type { Column, Description } from './catalog.ts'
 import { type ColumnField, fieldOf, escapesMask, withRules } from './column-field.ts'
+import { pastHeaderOf } from './column-past.ts'
 import { columnRulesOf } from './column-rules.ts'
 import { adjusted, fullName, sqlName, topicOf } from './names.ts'
 import type { Row } from './pgoutput.ts'
@@ -22,7 +23,7 @@ export class Table {
   readonly hasOldKeys: boolean
   /** The names of the columns, with gaps for those that no event has. */
   readonly usedColumns: readonly (string | undefined)[]
-  /** JSON: the values that rows have from before a column was added, where its schema would suggest another one. */
+  /** The value of the header OLDER_VALUES. */
   readonly olderValues: string | undefined
   readonly #description: Description
   readonly #context: Context
@@ -62,8 +63,7 @@ export class Table {
     this.#values = fields
       .filter((field) => isInValue(field.column) && !escapesMask(field, this, rules, context))
       .map((field) => withRules(field, this, rules, context))
-    // A transform may hide a column.
-    this.olderValues = properties['transforms'] ? undefined : olderValuesOf(this.#values)
+    this.olderValues = pastHeaderOf(description, this.#values, settings)
     this.#required = [...fields, ...this.#keys].filter(({ column }) => column.isRequired)
 
     const prefix = this.topic
@@ -181,15 +181,6 @@ export function keyColumnsOf(table: Description, settings: Settings): readonly s
     .flatMap(({ tables, columns }) => (tables(fullName(table)) ? columns : []))
     .flatMap((matches) => table.columns.map(({ name }) => name).filter(matches))
   return chosen.length > 0 ? [...new Set(chosen)] : table.key
-}
-
-function olderValuesOf(fields: readonly ColumnField[]): string | undefined {
-  const entries = fields.flatMap(({ name, schema, older }) =>
-    older === undefined || older === (schema.optional ? null : schema.default)
-      ? []
-      : [[name, typeof older === 'bigint' ? JSON.rawJSON(String(older)) : older]],
-  )
-  return entries.length > 0 ? JSON.stringify(Object.fromEntries(entries)) : undefined
 }
 
 function structOf(name: string, fields: readonly ColumnField[]): Schema {

@@ -136,8 +136,8 @@ function membersOf(record: Type, field?: string): Members {
 }
 
 function absentValueOf(field: Field): unknown {
-  if (field.type.kind === 'union' && field.type.branches.some(({ kind }) => kind === 'null')) return null
-  return field.default === undefined ? undefined : defaultOf(field)
+  if (field.default !== undefined) return defaultOf(field)
+  return field.type.kind === 'union' && field.type.branches.some(({ kind }) => kind === 'null') ? null : undefined
 }
 
 /** Looks through arrays, and through unions with null. */

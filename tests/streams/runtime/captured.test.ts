@@ -516,88 +516,47 @@ describe('a stream of rows that a migration reads again', () => {
   })
 })
 
-describe('older events, after other columns were dropped or renamed', () => {
+describe('older events, if the connector does not name their values', () => {
+  const TYPES: Record<string, object> = { fee: { default: 3 }, due: { optional: true, default: 3 }, note: { optional: true } }
   const event = (after: Record<string, unknown>, op = 'c') => {
-    const fields = Object.keys(after).map((field) => ({
-      field,
-      type: 'int32',
-      ...(field === 'fee' && { default: 3 }),
-    }))
+    const fields = Object.keys(after).map((field) => ({ field, type: 'int32', ...TYPES[field] }))
     const schema = { type: 'struct', fields: [{ field: 'after', type: 'struct', fields }] }
-    return {
-      ...change(after['id'] as number, {}),
-      value: JSON.stringify({ schema, payload: { op, after } }),
-      headers: op === 'r' ? { '__brokerkit.repeated': 'true' } : {},
+    return { ...change(after['id'] as number, {}), value: JSON.stringify({ schema, payload: { op, after } }) }
+  }
+
+  test.each([
+    ['a nullable column', {}, { note: 1 }, { note: null }, { note: null }],
+    ['a default', {}, { fee: 1 }, {}, { fee: 3 }],
+    ['a nullable column with a default', {}, { due: 1 }, {}, { due: 3 }],
+    ['a rename', { a: 5, b: 6 }, { c: 1, b: 1, note: 1 }, { c: 5, note: null }, { c: 5, note: null }],
+    ['a dropped column', { a: 5, b: 6 }, { b: 1, note: 1 }, { note: null }, { note: null }],
+    ['a last column that may be renamed', { a: 5 }, { note: 1 }, {}, {}],
+  ])('get only what is certain in a stream after %s', async (_, old, now, inStream, inTable) => {
+    const [topic, seen] = [await scene.topic('in', 1, WHOLE), [] as unknown[]]
+    await scene.write(topic, [event({ id: 1, ...old }), event({ id: 2, ...now })])
+    await scene.start({}, built((b) => b.stream(topic, captured()).peek((row) => void seen.push(row))))
+    await waitUntil(() => seen.length === 2, 'the stream is at the end')
+    const first = { id: 1, ...old, ...inStream }
+    expect(seen[0]).toEqual(first)
+    expect(scene.warnings.map((one) => /column (\w+) .* undefined in earlier rows/.exec(one)![1])).toEqual(
+      Object.keys(now).filter((name) => !(name in first)),
+    )
+    const table = (await scene.start({ 'application.id': `${scene.name}-table` }, copyOf(topic))).store('rows')
+    await waitUntil(() => table.get(2) !== undefined, 'the table is at the end')
+    expect(table.get(1)).toEqual({ id: 1, ...old, ...inTable })
+  })
+
+  test('cause the warning also if a later row is in another partition, until its token is accepted', async () => {
+    const topic = await scene.topic('in', 2, WHOLE)
+    await scene.write(topic, [{ ...event({ id: 1 }), partition: 0, timestamp: Date.now() - 1000 }])
+    await scene.write(topic, [{ ...event({ id: 2, fee: 1 }), partition: 1 }])
+    async function warningsOf(id: string, accepted: string): Promise<string> {
+      const topology = built((b) => b.stream(topic, captured()).peek(() => {}))
+      const streams = await scene.start({ 'application.id': scene.name + id, 'accept.warnings': accepted }, topology)
+      await waitUntil(() => streams.status().processed === 2, 'the stream is at the end')
+      return scene.warnings.splice(0).join()
     }
-  }
-  const summing = (topic: string, seen: unknown[]) =>
-    built((b) =>
-      b.stream(topic, captured()).peek((row) => void seen.push(Number(row['cents']) + Number(row['fee']))),
-    )
-
-  test.each([
-    ['dropped', { id: 1, cents: 10, memo: 5 }, {}],
-    ['renamed', { id: 1, amount: 10, memo: 5 }, { memo: 5 }],
-  ])('get the default of a new column, and the value of a renamed one: %s', async (_, old, kept) => {
-    const [topic, seen] = [await scene.topic('in', 1, WHOLE), [] as unknown[]]
-    const now = (id: number) => ({ id, cents: 10 * id, ...kept, fee: 3 })
-    await scene.write(topic, [event(old), event(now(1), 'r'), event(now(2))])
-    await scene.start({}, summing(topic, seen))
-    await waitUntil(() => seen.length === 2, 'the stream is at the end')
-    expect(seen).toEqual([13, 23])
-  })
-
-  test('stop a stream that has read the last column as undefined, because it may be new', async () => {
-    const topic = await scene.topic('in', 1, WHOLE)
-    await scene.write(topic, [event({ id: 1, fee: 3, amount: 10 }), event({ id: 1, fee: 3, cents: 10 }, 'r')])
-    expect(await scene.failureOf({}, summing(topic, []))).toMatch('for column cents')
-  })
-})
-
-describe('a stream that has filled in null for a new column', () => {
-  const schema = {
-    type: 'struct',
-    fields: [{ field: 'after', type: 'struct', fields: [{ field: 'note', type: 'string', optional: true }] }],
-  }
-  const event = (id: number, op: string, note: string | null) => ({
-    ...change(id, {}),
-    value: JSON.stringify({ schema, payload: { op, after: { id, note } } }),
-    headers: op === 'r' ? { '__brokerkit.repeated': 'true' } : {},
-  })
-  const reading = (topic: string, column: string, seen: unknown[]) =>
-    built((b) => b.stream(topic, captured()).peek((row) => void seen.push(row[column])))
-
-  test.each([
-    ['the repeat has null', 'note', [event(1, 'r', null)], [null, 'new']],
-    ['no step has used it', 'id', [event(1, 'r', 'old')], [1, 2]],
-    ['an update has set it', 'note', [event(1, 'u', 'set'), event(1, 'r', 'set')], [null, 'set', 'new']],
-  ])('continues if %s', async (_, column, events, wanted) => {
-    const [topic, seen] = [await scene.topic('in', 1, WHOLE), [] as unknown[]]
-    await insert(topic, 1)
-    await scene.write(topic, [...events, event(2, 'c', 'new')])
-    await scene.start({}, reading(topic, column, seen))
-    await waitUntil(() => seen.length >= wanted.length, 'the stream is at the end')
-    expect([seen, scene.warnings]).toEqual([wanted, []])
-  })
-
-  test('stops at another value in the repeat, also after a restart, and both advices work', async () => {
-    const [topic, seen] = [await scene.topic('in', 1, WHOLE), [] as unknown[]]
-    const topology = reading(topic, 'note', seen)
-    await insert(topic, 1)
-    await scene.write(topic, [event(2, 'c', 'new')])
-    const first = await scene.start({}, topology)
-    await waitUntil(() => seen.length === 2, 'the stream is at the end')
-    await first.close()
-    await scene.write(topic, [event(1, 'r', 'old'), event(3, 'c', 'last')])
-    const [, token] = /has used null for column note.*table\(\).*add (\w+) to accept.warnings/s.exec(
-      await scene.failureOf({}, topology),
-    )!
-    await scene.start({ 'accept.warnings': token! }, topology)
-    await waitUntil(() => seen.includes('last'), 'the stream continues')
-    const table = (await scene.start({ 'application.id': `${scene.name}-table` }, copyOf(topic))).store(
-      'rows',
-    )
-    await waitUntil(() => table.get(3) !== undefined, 'the table is at the end')
-    expect(table.get(1)).toEqual({ id: 1, note: 'old' })
+    const [, token] = /column fee.*add (\w+) to accept.warnings/s.exec(await warningsOf('a', ''))!
+    expect(await warningsOf('b', token!)).toBe('')
   })
 })

@@ -1,6 +1,7 @@
 /** The same changes give the bytes that Debezium gave. */
 import { readFileSync } from 'node:fs'
 
+import { OLDER_VALUES } from '../../../../common/change-headers.ts'
 import { headerConverter } from '../../../../connect/convert/header-converter.ts'
 import { jsonConverter } from '../../../../connect/convert/json-converter.ts'
 import type { SourceRecord } from '../../../../connect/plugin/data.ts'
@@ -56,7 +57,8 @@ function written({
     topic,
     key: text(json.encode(key, keySchema, topic)),
     value: text(json.encode(value, valueSchema, topic)),
-    headers: headers.map((one) => [one.key, text(header.encode(one.value, one.schema, topic))!]),
+    // Debezium has no such header.
+    headers: headers.filter((one) => one.key !== OLDER_VALUES).map((one) => [one.key, text(header.encode(one.value, one.schema, topic))!]),
   }
 }
 

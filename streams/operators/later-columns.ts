@@ -1,0 +1,60 @@
+/** Gives the older events of a captured table the columns that were added or renamed later. A stream gets only values that are certain. */
+import { SUPERSEDED } from '../../common/change-headers.ts'
+import type { Fields, NewestColumns } from '../change-events.ts'
+import type { Place } from '../errors.ts'
+import { IS_NEW } from './column-types.ts'
+import type { Operator } from './flow.ts'
+
+/** For each topic: its last records at startup, and the columns of the newest one. */
+export type Newest = Map<string, NewestColumns & { readonly last: readonly Place[] }>
+
+export function withAllColumns(newest: Newest, next: Operator, isStream: boolean): Operator {
+  return (context) => {
+    const forward = next(context)
+    return (record) => {
+      if (!isStream && record.headers.some(({ key }) => key === SUPERSEDED)) return
+      const [row, { topic, partition, offset }] = [record.value as Fields | null, context.place()!]
+      const known = newest.get(topic)
+      // A later row lacks a column only because it was dropped.
+      const isEarlier = known?.last.every((one) => one.partition !== partition || one.offset >= offset)
+      const lacks = ({ name }: { name: string }): boolean => !Object.hasOwn(row!, name)
+      if (row && isEarlier && known!.columns.some(lacks)) {
+        fill(row, known!, isStream)
+        if (isStream) for (const { name } of known!.columns.filter(lacks)) context.warn(`gets column ${name} of topic ${topic}${IS_NEW}`)
+      }
+      forward(record)
+    }
+  }
+}
+
+function fill(row: Fields, { columns, dropped }: NewestColumns, isStream: boolean): void {
+  const own = Object.keys(row).filter((name) => !dropped.includes(name))
+  const byPlace = renamesOf(
+    own,
+    columns.map(({ name }) => name),
+  )
+  const unmatched = new Set(own)
+  for (const { name, formerNames, older, standIn } of columns) {
+    // Postgres adds columns only at the end. The row may have any other column under a name that nobody has noted.
+    const isNew = !unmatched.has(own.at(-1)!)
+    const source = [name, ...formerNames, byPlace.get(name)].find((one) => unmatched.delete(one!))
+    // A table gets the true value when the connector reads the row again. Its functions must not fail before that.
+    const added = isStream || older !== undefined ? older : standIn
+    const value = source === undefined ? (isNew ? added : undefined) : row[source]
+    if (value !== undefined && !Object.hasOwn(row, name)) row[name] = structuredClone(value)
+  }
+}
+
+/** For events that name no renames: other names at the same places before a common column can be nothing else. */
+function renamesOf(before: readonly string[], now: readonly string[]): Map<string, string> {
+  const names = new Map<string, string>()
+  let [start, formerStart] = [0, 0]
+  for (const [end, column] of now.entries()) {
+    const formerEnd = before.indexOf(column)
+    if (formerEnd < 0) continue
+    if (end - start === formerEnd - formerStart)
+      for (let at = start; at < end; at++) names.set(now[at]!, before[formerStart + at - start]!)
+    ;[start, formerStart] = [end + 1, formerEnd + 1]
+  }
+  return names
+}
