@@ -3,7 +3,7 @@ import { Buffer, isUtf8 } from 'node:buffer'
 import { inspect, isDeepStrictEqual, types } from 'node:util'
 
 import { warnByDefault } from '../client/option-check.ts'
-import type { SerdeSchemas } from '../common/serde-schemas.ts'
+import { DROPPED, type SerdeSchemas } from '../common/serde-schemas.ts'
 import { type Duration, msOf } from './duration.ts'
 import { shortAsciiOf } from './packed.ts'
 
@@ -323,11 +323,9 @@ function jsonInState(
   return { encode, decode }
 }
 
-/** The mark of `brokerkit/schemas` on a value that was read only in part. */
-const DROPPED = Symbol.for('brokerkit.dropped')
 const TAB = 9
 
-/** In state, a tab after the JSON stands for that mark. Other parsers ignore it. */
+/** In state, a tab after the JSON stands for the mark DROPPED. Other parsers ignore it. */
 function tabOf(value: unknown): string {
   return typeof value === 'object' && value !== null && DROPPED in value ? '\t' : ''
 }

@@ -3,9 +3,9 @@
  * it again by mistake. The mark is an enumerable symbol: `{ ...order, city }` keeps it, and JSON does not show it.
  * Streams carries it through the JSON of its own topics and stores, as `true`.
  */
+import { DROPPED } from '../../common/serde-schemas.ts'
 import { SchemaError } from '../formats/format.ts'
 
-const DROPPED = Symbol.for('brokerkit.dropped')
 export const IF_MEANT = 'If you mean it, give the serde its schema also as the option reader.'
 
 /** `what` follows "lacks". */
