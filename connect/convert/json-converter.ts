@@ -4,6 +4,7 @@ import { isUtf8 } from 'node:buffer'
 import { type Data, LOGICAL, type Schema, type Value } from '../plugin/data.ts'
 import { type Codec, type ConverterContext, defineConverter } from '../plugin/plugins.ts'
 import { setting, type ValuesOf } from '../plugin/settings.ts'
+import { Inexact } from './inexact.ts'
 import { digitsOf, partOf, payloadReader, type Read } from './json-payload.ts'
 import { schemaFrom, schemaText } from './json-schema.ts'
 import { hasRoundedNumber, jsonText, jsonWriter, parseJson, withExactNumbers } from './json-text.ts'
@@ -38,6 +39,10 @@ const SETTINGS = {
     default: false,
     doc: "Whether an optional field's default takes the place of null.",
   }),
+  'allow.lossy.conversions': setting.boolean({
+    default: false,
+    doc: 'The task warns and goes on if your own plugin gets a number of plain JSON rounded (only in brokerkit).',
+  }),
 }
 type Options = ValuesOf<typeof SETTINGS>
 
@@ -71,11 +76,11 @@ function decoder(options: Options, part: string, context: ConverterContext | und
   let checksRounding = context?.keepsDigits === false
   function plain(json: Value, text: string): Data {
     if (checksRounding && hasRoundedNumber(text)) {
+      const problem = `A ${part} in plain JSON has a number with more digits than a JavaScript number keeps, so your plugin would get it rounded. To keep the digits, set ${part}.converter=StringConverter and parse the text in the plugin.`
+      if (!options['allow.lossy.conversions'])
+        throw new Inexact(`${problem} To accept the rounding, set ${part}.converter.allow.lossy.conversions=true beside ${part}.converter.`)
       checksRounding = false
-      context!.flag(
-        `rounded ${part}`,
-        `A ${part} in plain JSON has a number with more digits than a JavaScript number keeps, so your plugin gets it rounded. Write such numbers as strings, or set ${part}.converter=StringConverter and parse them in the plugin.`,
-      )
+      context!.flag(`rounded ${part}`, problem)
     }
     return { value: context?.keepsDigits ? withExactNumbers(json, text) : json }
   }

@@ -1,3 +1,4 @@
+import { Inexact } from '../../../connect/convert/inexact.ts'
 import { jsonText } from '../../../connect/convert/json-text.ts'
 import { exactJson, transformOf } from '../support/data-plugins.ts'
 
@@ -20,12 +21,16 @@ test.each([
   expect(jsonText(record!.value)).toBe(expected)
 })
 
-test.each([
-  ['{"a":1234567.123456789012345678}', 1],
-  ['1234567.123456789012345678', 1],
-  ['[0.30000000000000004,0.10000000000000001,12345678901234567890,1.10]', 0],
-])("a user's plugin gets %s with %i warnings", (text, count) => {
+test.each([`{"a":${LONG}}`, LONG])("a user's plugin does not get %s rounded, until that is allowed", (text) => {
   const subjects: string[] = []
-  exactJson(text, { keepsDigits: false, flag: (subject) => void subjects.push(subject) })
-  expect(subjects).toHaveLength(count)
+  const context = { keepsDigits: false, flag: (subject: string) => void subjects.push(subject) }
+  expect(() => exactJson(text, context)).toThrow(Inexact)
+  expect(() => exactJson(text, context)).toThrow('value.converter.allow.lossy.conversions=true')
+  expect(exactJson(text, context, { 'allow.lossy.conversions': 'true' })).toEqual(JSON.parse(text))
+  expect(subjects).toHaveLength(1)
+})
+
+test("a user's plugin gets the floats of other languages, and large integers", () => {
+  const text = '[0.30000000000000004,0.10000000000000001,12345678901234567890,1.10]'
+  expect(exactJson(text, { keepsDigits: false })).toEqual([0.1 + 0.2, 0.1, 12345678901234567890n, 1.1])
 })
