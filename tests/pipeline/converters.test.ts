@@ -232,6 +232,8 @@ await describeWith(postgres, 'a captured row', (programs) => {
       await live.upTo(1)
       await inEach(MIGRATIONS.map(([, sql]) => sql))
       for (const table of tables) await scene.values(topicOf(table), 2)
+      // Postgres forgets the first values of the columns.
+      await server.query(`VACUUM FULL ${name}.constants, ${name}.required`)
       await inEach(tables.map((table) => table === 'required' ? 'INSERT INTO $ VALUES (2, 0, 0)' : 'INSERT INTO $ VALUES (2)'))
       const [first, liveRows] = [{ id: 1, amount: 10 }, await live.upTo(2)]
       expect(liveRows.map(([row]) => row)).toEqual(tables.map(() => first))
