@@ -2150,8 +2150,8 @@ function membersOf(record, field) {
   return field === void 0 ? fields.map((one) => [one.name, meaningOfType(itemOf(one.type)), () => absentValueOf(one)]) : fields.flatMap(({ name, type: type2 }) => name === field ? membersOf(itemOf(type2)) : []);
 }
 function absentValueOf(field) {
-  if (field.type.kind === "union" && field.type.branches.some(({ kind }) => kind === "null")) return null;
-  return field.default === void 0 ? void 0 : defaultOf(field);
+  if (field.default !== void 0) return defaultOf(field);
+  return field.type.kind === "union" && field.type.branches.some(({ kind }) => kind === "null") ? null : void 0;
 }
 function itemOf(type2) {
   if (type2.kind === "array") return itemOf(type2.items);
@@ -8928,9 +8928,11 @@ function headersOf(own) {
 // schemas/serdes/serde.ts
 init_format();
 
+// common/serde-schemas.ts
+var DROPPED = /* @__PURE__ */ Symbol.for("brokerkit.dropped");
+
 // schemas/serdes/dropped.ts
 init_format();
-var DROPPED = /* @__PURE__ */ Symbol.for("brokerkit.dropped");
 var IF_MEANT = "If you mean it, give the serde its schema also as the option reader.";
 function markDropped(value, what) {
   if (typeof value === "object" && value !== null) Object.assign(value, { [DROPPED]: what });

@@ -180,6 +180,9 @@ function editDistance(from, to) {
 // client/option-check.ts
 var warnByDefault = (message) => process.emitWarning(message, "BrokerkitWarning");
 
+// common/serde-schemas.ts
+var DROPPED = /* @__PURE__ */ Symbol.for("brokerkit.dropped");
+
 // streams/duration.ts
 var import_node_util = __toESM(require_node_util(), 1);
 
@@ -458,7 +461,6 @@ function jsonInState(write2, parse2, check) {
   }
   return { encode: encode2, decode: decode2 };
 }
-var DROPPED = /* @__PURE__ */ Symbol.for("brokerkit.dropped");
 var TAB = 9;
 function tabOf(value) {
   return typeof value === "object" && value !== null && DROPPED in value ? "	" : "";
@@ -696,18 +698,31 @@ function rowDecoder(serde, isSchemaless) {
     return row;
   };
 }
-function absentValuesOf({ value: bytes2, headers }, serde) {
-  const { schema } = readerOf(serde, true)(bytes2);
-  const values = {};
-  const members = serde?.schemas?.membersOf?.(bytes2, "after") ?? [];
-  for (const [name, meaning, absent] of members)
-    values[name] = absent && absent() === void 0 ? void 0 : valueOf(plain(absent?.()), meaning);
-  for (const column of fieldOf(schema, "after")?.fields ?? [])
-    values[column.field] = column.optional ? null : plain(parse(JSON.stringify(column.default ?? null)), column) ?? void 0;
+function newestColumnsOf({ value: bytes2, headers }, serde) {
   const header = headers.find(({ key }) => key === OLDER_VALUES);
-  const known = columnsOf(parse(String(header?.value ?? "{}")), fieldOf(schema, "after"), members);
-  for (const name in values) values[name] = known[name] ?? values[name];
-  return values;
+  const pasts = new Map(
+    Object.entries(JSON.parse(String(header?.value ?? "{}")))
+  );
+  function columnOf(name, standIn, read2) {
+    const past = pasts.get(name);
+    const older = past?.json === void 0 ? void 0 : read2(parse(past.json), past.scale);
+    return { name, formerNames: past?.names ?? [], older: !past && standIn === null ? null : older, standIn };
+  }
+  const members = (serde?.schemas?.membersOf?.(bytes2, "after") ?? []).map(
+    ([name, meaning, absent]) => columnOf(
+      name,
+      absent && absent() === void 0 ? void 0 : valueOf(plain(absent?.()), meaning),
+      (value, scale) => valueOf(plain(value), scale === void 0 ? meaning : { text: "", base64Scale: scale })
+    )
+  );
+  const fields = (fieldOf(readerOf(serde, true)(bytes2).schema, "after")?.fields ?? []).map(
+    (column) => columnOf(
+      column.field,
+      plain(parse(JSON.stringify(column.default ?? null)), column) ?? (column.optional ? null : void 0),
+      (value) => plain(value, column)
+    )
+  );
+  return { columns: [...members, ...fields], dropped: [...pasts.keys()].filter((name) => !pasts.get(name)) };
 }
 function fillPlaceholders(row, table = "SCHEMA.TABLE", former) {
   for (const column in row) {
@@ -988,6 +1003,7 @@ function tokenOf(parts) {
 
 // streams/operators/column-types.ts
 var SAMPLE_ROWS = 100;
+var IS_NEW = ", which is undefined in earlier rows. If no function uses it, nothing is wrong. Otherwise let the functions take undefined for the value that those rows have in the database, as with == null or ??.";
 function columnTypeCheck(topic) {
   const warned = /* @__PURE__ */ new Set();
   const table = tableOfTopic(topic) ?? "SCHEMA.TABLE";
@@ -1010,7 +1026,7 @@ function columnTypeCheck(topic) {
           );
       }
     }
-    const isNew = `, which is undefined in earlier rows. If no function uses it, nothing is wrong. Otherwise let the functions take undefined for the value that those rows have in the database, as with == null or ??.${store ? ` Or call POST /connectors/NAME/snapshot?table=${table} on a Connect worker. That updates the stored rows.` : ""}`;
+    const isNew = `${IS_NEW}${store ? ` Or call POST /connectors/NAME/snapshot?table=${table} on a Connect worker. That updates the stored rows.` : ""}`;
     const rows = store && context.rows(store.name);
     let sampled = 0;
     for (const { value } of rows?.range("") ?? []) {
@@ -1034,69 +1050,8 @@ function columnTypeCheck(topic) {
   };
 }
 
-// streams/operators/guessed-values.ts
-var import_node_util3 = __toESM(require_node_util(), 1);
-var guesses = /* @__PURE__ */ new WeakMap();
-function guessesUsedBy(pass, row) {
-  const guessed = row && guesses.get(row);
-  if (!guessed) return void pass();
-  let used;
-  for (const column in guessed) {
-    const value = row[column];
-    Object.defineProperty(row, column, {
-      enumerable: true,
-      configurable: true,
-      get() {
-        used = { ...used, [column]: guessed[column] };
-        return value;
-      },
-      set(given) {
-        Object.defineProperty(row, column, { value: given, writable: true });
-      }
-    });
-  }
-  Object.defineProperty(row, import_node_util3.inspect.custom, { value: () => ({ ...row }) });
-  pass();
-  return used;
-}
-function checkGuesses(context, used, row) {
-  const { topic } = context.place();
-  let left;
-  for (const [column, value] of Object.entries(used))
-    if (!Object.hasOwn(row, column) || Object.hasOwn(guesses.get(row) ?? {}, column))
-      left = { ...left, [column]: value };
-    else if (!(0, import_node_util3.isDeepStrictEqual)(row[column], value))
-      context.refuse(
-        `A stream has used ${shown(value)} for column ${column} in the events of topic ${topic} that are older than that column. But a migration has given such a row another value, so results that depend on the column are wrong. To get the true values, read the topic with table(), and reset the application, which deletes its state. If no result depends on the column, nothing is wrong.`,
-        `${topic} ${column}`
-      );
-  return left;
-}
-
 // streams/operators/captured-rows.ts
 var has = ({ headers }, name) => headers.some(({ key }) => key === name);
-function withAllColumns(newest, next, isStream) {
-  return (context) => {
-    const forward = next(context);
-    return (record) => {
-      if (!isStream && has(record, SUPERSEDED)) return;
-      const [row, { topic, partition, offset }] = [record.value, context.place()];
-      const { last = [], absent = {} } = newest.get(topic) ?? {};
-      const isEarlier = !last.some((one) => one.partition === partition && one.offset < offset);
-      const guessed = {};
-      let former;
-      for (const column in row && isEarlier ? absent : {})
-        if (!Object.hasOwn(row, column)) {
-          const name = (former ??= formerNames(Object.keys(row), Object.keys(absent))).get(column);
-          const value = name === void 0 ? absent[column] : row[name];
-          if (value !== void 0) row[column] = structuredClone(value);
-          guessed[column] = value ?? null;
-          if (isStream) guesses.set(row, guessed);
-        }
-      forward(record);
-    };
-  };
-}
 var untilTruncated = (context) => (record) => {
   const header = record.headers.find(({ key }) => key === TRUNCATED);
   if (header) {
@@ -1110,18 +1065,6 @@ var untilTruncated = (context) => (record) => {
   }
   context.forward(record);
 };
-function formerNames(before, now) {
-  const names = /* @__PURE__ */ new Map();
-  let [start2, formerStart] = [0, 0];
-  for (const [end, column] of now.entries()) {
-    const formerEnd = before.indexOf(column);
-    if (formerEnd < 0) continue;
-    if (end - start2 === formerEnd - formerStart)
-      for (let at = start2; at < end; at++) names.set(now[at], before[formerStart + at - start2]);
-    [start2, formerStart] = [end + 1, formerEnd + 1];
-  }
-  return names;
-}
 function withoutRepeats(topics, keys) {
   const checks = topics.map(columnTypeCheck);
   const id = hashOf(topics).slice(0, 5);
@@ -1146,16 +1089,13 @@ function withoutRepeats(topics, keys) {
       ownChecks[topics.indexOf(topic)](record);
       const [read2, isRepeat] = [snapshotRows.get(record.value), has(record, REPEATED)];
       const hasKey = record.key !== null && !has(record, SHARED_KEY);
-      const key = hasKey ? keyOf(context, keys, record, read2?.lsn ? `${read2.lsn} ${runOf(record)}` : void 0) : void 0;
+      const isKnown = hasKey && noteKey(context, keys, record, read2?.lsn ? `${read2.lsn} ${runOf(record)}` : void 0);
       const isExact = hasKey && hasAllKeys;
       const wasRead = wasReading(read2?.writtenMs ?? 0) && isRepeat && !isExact;
       const firstLsn = firstLsns[topics.indexOf(topic)];
       if (firstLsn.value < 0) firstLsn.value = read2?.lsn ?? 0;
-      const row = record.value;
-      if (read2 && (key?.isKnown || wasRead))
-        return key?.note(key.used && checkGuesses(context, key.used, row));
-      const used = guessesUsedBy(() => context.forward(record), row);
-      key?.note(used);
+      if (read2 && (isKnown || wasRead)) return;
+      context.forward(record);
       if (!isExact && read2 && (isRepeat || read2.isIncremental || read2.lsn !== firstLsn.value))
         warn(
           `passes on a snapshot of topic ${topic}, and cannot tell which rows it has had before. That does no harm to a copy, but a sum may count them twice. To get each row once, ${hasKey ? "" : "key the topic by a primary key, and "}reset the application, which deletes its state.`
@@ -1163,16 +1103,12 @@ function withoutRepeats(topics, keys) {
     };
   };
 }
-function keyOf(context, store, { key, value, timestamp }, snapshot) {
+function noteKey(context, store, { key, value, timestamp }, snapshot) {
   const [rows, packed] = [context.rows(store.name), store.keys.pack([context.place().topic, key])];
-  const entry = store.values.unpackNullable(rows.get(packed)?.value);
-  const [origin, before] = Array.isArray(entry) ? entry : [entry];
-  function note(used) {
-    if (origin === null === (value === null) && !before && !used) return;
-    const own = origin ?? snapshot ?? true;
-    rows.put(packed, store.values.packNullable(value === null ? null : used ? [own, used] : own), timestamp);
-  }
-  return { isKnown: origin !== null && origin !== snapshot, used: before, note };
+  const origin = store.values.unpackNullable(rows.get(packed)?.value);
+  if (origin === null !== (value === null))
+    rows.put(packed, store.values.packNullable(value === null ? null : snapshot ?? true), timestamp);
+  return origin !== null && origin !== snapshot;
 }
 function runOf({ headers }) {
   return String(headers.find(({ key }) => key === "__debezium.context.runId")?.value ?? "").slice(0, 8);
@@ -1184,6 +1120,54 @@ function readingTimeOf(context, id, topics) {
     if (context.place().offset === 0) firsts.value = Math.max(0, firsts.value) + 1;
     return began.value < timeMs || firsts.value >= topics;
   };
+}
+
+// streams/operators/later-columns.ts
+function withAllColumns(newest, next, isStream) {
+  return (context) => {
+    const forward = next(context);
+    return (record) => {
+      if (!isStream && record.headers.some(({ key }) => key === SUPERSEDED)) return;
+      const [row, { topic, partition, offset }] = [record.value, context.place()];
+      const known = newest.get(topic);
+      const isEarlier = known?.last.every((one) => one.partition !== partition || one.offset >= offset);
+      const lacks = ({ name }) => !Object.hasOwn(row, name);
+      if (row && isEarlier && known.columns.some(lacks)) {
+        fill(row, known, isStream);
+        if (isStream)
+          for (const { name } of known.columns.filter(lacks))
+            context.warn(`gets column ${name} of topic ${topic}${IS_NEW}`);
+      }
+      forward(record);
+    };
+  };
+}
+function fill(row, { columns, dropped }, isStream) {
+  const own = Object.keys(row).filter((name) => !dropped.includes(name));
+  const byPlace = renamesOf(
+    own,
+    columns.map(({ name }) => name)
+  );
+  const unmatched = new Set(own);
+  for (const { name, formerNames, older, standIn } of columns) {
+    const isNew = !unmatched.has(own.at(-1));
+    const source = [name, ...formerNames, byPlace.get(name)].find((one) => unmatched.delete(one));
+    const added = isStream || older !== void 0 ? older : standIn;
+    const value = source === void 0 ? isNew ? added : void 0 : row[source];
+    if (value !== void 0 && !Object.hasOwn(row, name)) row[name] = structuredClone(value);
+  }
+}
+function renamesOf(before, now) {
+  const names = /* @__PURE__ */ new Map();
+  let [start2, formerStart] = [0, 0];
+  for (const [end, column] of now.entries()) {
+    const formerEnd = before.indexOf(column);
+    if (formerEnd < 0) continue;
+    if (end - start2 === formerEnd - formerStart)
+      for (let at = start2; at < end; at++) names.set(now[at], before[formerStart + at - start2]);
+    [start2, formerStart] = [end + 1, formerEnd + 1];
+  }
+  return names;
 }
 
 // streams/operators/flow.ts
@@ -1446,7 +1430,7 @@ function windowLayout(spec, sizeMs, retentionMs) {
   const basics = basicsOf(spec);
   const { name, keys, values } = basics;
   const startOf = (rowKey) => timeAt(name, rowKey, rowKey.length - 12);
-  function keyOf2(rowKey) {
+  function keyOf(rowKey) {
     const start2 = startOf(rowKey);
     return { key: keys.unpack(rowKey.slice(0, -12)), start: start2, end: start2 + sizeMs };
   }
@@ -1456,7 +1440,7 @@ function windowLayout(spec, sizeMs, retentionMs) {
     retentionMs,
     timeOf: ({ key }) => startOf(key),
     rowKeyOf: ({ key, start: start2 }) => windowRowKey(keys.pack(key), start2),
-    keyOf: keyOf2,
+    keyOf,
     query: {
       hasWindows: true,
       key: spec.key,
@@ -1465,7 +1449,7 @@ function windowLayout(spec, sizeMs, retentionMs) {
         for (const row of rows.range(key + timeBound(fromMs), key + timeBound(toMs) + int32(-1)))
           if (row.key.length === key.length + 12) yield row;
       },
-      entryOf: ({ key, value, timestamp }) => ({ ...keyOf2(key), value: values.unpack(value), timestamp })
+      entryOf: ({ key, value, timestamp }) => ({ ...keyOf(key), value: values.unpack(value), timestamp })
     }
   };
 }
@@ -1474,7 +1458,7 @@ function sessionLayout(spec, retentionMs) {
   const { name, keys, values } = basics;
   const startOf = (rowKey) => timeAt(name, rowKey, rowKey.length - 8);
   const endOf = (rowKey) => timeAt(name, rowKey, rowKey.length - 16);
-  const keyOf2 = (rowKey) => ({
+  const keyOf = (rowKey) => ({
     key: keys.unpack(rowKey.slice(0, -16)),
     start: startOf(rowKey),
     end: endOf(rowKey)
@@ -1485,7 +1469,7 @@ function sessionLayout(spec, retentionMs) {
     retentionMs,
     timeOf: ({ key }) => endOf(key),
     rowKeyOf: ({ key, start: start2, end }) => keys.pack(key) + int64(end) + int64(start2),
-    keyOf: keyOf2,
+    keyOf,
     timestampOf: ({ end }) => end,
     query: {
       hasWindows: true,
@@ -1494,7 +1478,7 @@ function sessionLayout(spec, retentionMs) {
         for (const row of rows.range(key + timeBound(fromMs), key + int64(LAST_MS) + int64(LAST_MS)))
           if (row.key.length === key.length + 16 && startOf(row.key) <= toMs) yield row;
       },
-      entryOf: ({ key, value }) => ({ ...keyOf2(key), value: values.unpack(value), timestamp: endOf(key) })
+      entryOf: ({ key, value }) => ({ ...keyOf(key), value: values.unpack(value), timestamp: endOf(key) })
     }
   };
 }
@@ -1714,7 +1698,7 @@ function streamOf({ flow }, name) {
 }
 
 // streams/operators/user-functions.ts
-var import_node_util4 = __toESM(require_node_util(), 1);
+var import_node_util3 = __toESM(require_node_util(), 1);
 var USE_MAP_ASYNC = "This step cannot wait. Do the waiting in mapAsync().";
 function checkFunction(method, given) {
   if (typeof given !== "function")
@@ -1722,13 +1706,13 @@ function checkFunction(method, given) {
   return given;
 }
 function checkSynchronous(method, given) {
-  if (import_node_util4.types.isAsyncFunction(given)) throw new TypeError(`${method}() got an async function. ${USE_MAP_ASYNC}`);
+  if (import_node_util3.types.isAsyncFunction(given)) throw new TypeError(`${method}() got an async function. ${USE_MAP_ASYNC}`);
   return checkFunction(method, given);
 }
 function refusePromise(method, result) {
   if (typeof result !== "object" || result === null || !("then" in result) || typeof result.then !== "function")
     return result;
-  if (import_node_util4.types.isPromise(result)) result.catch(() => {
+  if (import_node_util3.types.isPromise(result)) result.catch(() => {
   });
   throw new StreamsError(`The function of ${method}() returned a promise. ${USE_MAP_ASYNC}`);
 }
@@ -2109,7 +2093,7 @@ function captured(options) {
   );
   eventSerdes.set(value, {
     value: { ...value, decode: decode2 },
-    absentValuesOf: (last) => absentValuesOf(last, given.value)
+    newestColumnsOf: (last) => newestColumnsOf(last, given.value)
   });
   return { ...others, key, value };
 }
@@ -2122,7 +2106,7 @@ function serdeOf(inner, decode2, messageOf2) {
 }
 
 // streams/operators/processor.ts
-var import_node_util5 = __toESM(require_node_util(), 1);
+var import_node_util4 = __toESM(require_node_util(), 1);
 
 // streams/stores/due-rows.ts
 var DueRows = class {
@@ -2342,7 +2326,7 @@ var ProcessorStep = class {
           throw new RangeError(
             `The timer of ${shown(key)} would fire endlessly. Set it to a time after ${plan.timeOf(firing)}.`
           );
-        if (this.#method === "processValues" && !(0, import_node_util5.isDeepStrictEqual)(key, this.#inHand?.key))
+        if (this.#method === "processValues" && !(0, import_node_util4.isDeepStrictEqual)(key, this.#inHand?.key))
           throw new StreamsError(
             "processValues() can set a timer only for the current key. Use process() for other keys."
           );
@@ -2652,11 +2636,11 @@ var LonelyRecords = class _LonelyRecords {
 };
 
 // streams/operators/table-joins.ts
-function lookUp(view, kind, keyOf2, joiner) {
+function lookUp(view, kind, keyOf, joiner) {
   return (context) => {
     const find = view.open(context);
     return (record) => {
-      const key = record.value === null ? null : keyOf2(record.value, record.key);
+      const key = record.value === null ? null : keyOf(record.value, record.key);
       const found = key === null ? void 0 : find(key);
       const row = found?.value ?? null;
       if (record.value === null || key === null && kind === "join") context.drop("null");
@@ -2673,25 +2657,25 @@ function joinTable(stream, table, kind, joiner, settings) {
   const placed = placeBeside(stream, table.flow, settings);
   if (kind !== "join") keepNullKeys(placed);
   const checkKey = copartition(placed, table.flow);
-  function keyOf2(_value, key) {
+  function keyOf(_value, key) {
     if (key !== null) checkKey(key);
     return key;
   }
   const view = table.view();
   const name = stream.graph.name(kind === "join" ? "KSTREAM-JOIN" : "KSTREAM-LEFTJOIN", settings.name);
-  const joined = step(placed, name, lookUp(view, kind, keyOf2, joiner), view.stores);
+  const joined = step(placed, name, lookUp(view, kind, keyOf, joiner), view.stores);
   return {
     ...withTraits(joined, { operation: kind, needsOrder: true, looksUp: true, table: table.flow.node }),
     value: internal
   };
 }
-function joinGlobalTable(stream, table, kind, joiner, keyOf2, name) {
+function joinGlobalTable(stream, table, kind, joiner, keyOf, name) {
   stream.graph.checkOwn(table.flow.node);
   if (kind !== "join") keepNullKeys(stream);
   const joined = step(
     stream,
     stream.graph.name("KSTREAM-LEFTJOIN", name),
-    lookUp(table.view(), kind, keyOf2, joiner)
+    lookUp(table.view(), kind, keyOf, joiner)
   );
   return { ...withTraits(joined, { operation: kind }), value: internal };
 }
@@ -3035,7 +3019,7 @@ function decode(store, bytes2) {
 
 // streams/operators/regrouping.ts
 var NO_GROUP = { key: null, value: null };
-function regroup(table, keyOf2, valueOf2, { name, key = internalKey, value = table.flow.value }) {
+function regroup(table, keyOf, valueOf2, { name, key = internalKey, value = table.flow.value }) {
   if (table.isSelfJoined)
     throw new TypeError(
       "groupBy() would count rows twice, because both sides of a join before it come from one table. Give that join the option store."
@@ -3044,7 +3028,7 @@ function regroup(table, keyOf2, valueOf2, { name, key = internalKey, value = tab
   const values = forState(value);
   const flow = step(table.flow, table.flow.graph.name("KTABLE-SELECT", name), (context) => (record) => {
     function memberOf(row) {
-      const member2 = row === null ? NO_GROUP : { key: keyOf2(row, record.key), value: valueOf2(row, record.key) };
+      const member2 = row === null ? NO_GROUP : { key: keyOf(row, record.key), value: valueOf2(row, record.key) };
       if (member2.key === null || member2.value === null) return NO_GROUP;
       if (context.skipsFailures) values.encode(member2.value);
       return member2;
@@ -3217,7 +3201,7 @@ function hashOf2(value) {
 var PREFIX = "KTABLE-FK-JOIN-SUBSCRIPTION";
 var [PORTION_BYTES, ANSWER_BYTES] = [1024 * 1024, 1024];
 var UNFINISHED = withLength(null);
-function joinByForeignKey(left, right, kind, keyOf2, joiner, settings) {
+function joinByForeignKey(left, right, kind, keyOf, joiner, settings) {
   const { graph } = left.flow;
   graph.checkOwn(right.flow.node);
   if ((left.closing ?? right.closing) !== void 0)
@@ -3245,7 +3229,7 @@ function joinByForeignKey(left, right, kind, keyOf2, joiner, settings) {
   const sent = step(
     left.flow,
     nameOf3(`${PREFIX}-REGISTRATION`, "-subscription-registration-processor"),
-    subscribing(own, foreign, keyOf2)
+    subscribing(own, foreign, keyOf)
   );
   const arrived = throughTopic(
     { ...sent, key: right.flow.key, value: subscriptionSerde },
@@ -3327,7 +3311,7 @@ function sideOf(table, name) {
     values: new Codec(name, table.flow.value)
   };
 }
-function subscribing(own, foreign, keyOf2) {
+function subscribing(own, foreign, keyOf) {
   return (context) => {
     const { taskId, forward } = context;
     const partition = Number(taskId.split("_")[1]);
@@ -3336,7 +3320,7 @@ function subscribing(own, foreign, keyOf2) {
       if (value === null && former === null) return;
       const subscriber = { hash: hashOf2(own.values.packNullable(value)), key: own.keys.pack(key), partition };
       function foreignKeyOf(row) {
-        const foreignKey = row === null ? null : keyOf2(row, key);
+        const foreignKey = row === null ? null : keyOf(row, key);
         if (context.skipsFailures) foreign.keys.packNullable(foreignKey);
         return foreignKey;
       }
@@ -3499,13 +3483,13 @@ var KTable = class _KTable {
   final(options) {
     return this.#next("FINAL", finalResults(this.#table, nameOf("final", options)));
   }
-  groupBy(keyOf2, options) {
+  groupBy(keyOf, options) {
     const { select, ...settings } = settingsOf("groupBy", options, [
       ...SERDES,
       "select"
     ]);
     const valueOf2 = select === void 0 ? (value) => value : returning("groupBy", select);
-    const grouping = regroup(this.#table, returning("groupBy", keyOf2), valueOf2, {
+    const grouping = regroup(this.#table, returning("groupBy", keyOf), valueOf2, {
       value: select === void 0 ? void 0 : internal,
       ...settings
     });
@@ -3963,12 +3947,12 @@ var KStream = class _KStream {
     const settings = settingsOf("groupByKey", options, SERDES);
     return new KGroupedStream({ flow: withSerdes(this.#flow, settings), name: settings.name }, makeStream);
   }
-  groupBy(keyOf2, options) {
+  groupBy(keyOf, options) {
     const { name } = settingsOf("groupBy", options, SERDES);
     return this.#next(
       "KEY-SELECT",
       name,
-      selectKey(returning("groupBy", keyOf2)),
+      selectKey(returning("groupBy", keyOf)),
       NEW_KEY
     ).groupByKey(options);
   }
@@ -4128,7 +4112,7 @@ var StreamsBuilder = class {
       table,
       ...events && {
         value: events.value,
-        preview: (last) => newest.set(last[0].topic, { last, absent: events.absentValuesOf(last[0]) })
+        preview: (last) => newest.set(last[0].topic, { last, ...events.newestColumnsOf(last[0]) })
       }
     });
     if (!events) return flow;
@@ -4489,7 +4473,7 @@ var import_node_tls = __toESM(require_node_tls(), 1);
 
 // common/runtime/text-file.ts
 var import_node_fs = __toESM(require_node_fs(), 1);
-var import_node_util6 = __toESM(require_node_util(), 1);
+var import_node_util5 = __toESM(require_node_util(), 1);
 
 // common/runtime/certificate-files.ts
 function stateOfFile(path5) {
@@ -4724,7 +4708,7 @@ function schemaUsesOf({ subtopologies, globalTables }, applicationId) {
 var import_api6 = require("./client.js");
 
 // streams/tasks/input.ts
-var import_node_util7 = __toESM(require_node_util(), 1);
+var import_node_util6 = __toESM(require_node_util(), 1);
 var MAX_WAITING_RECORDS = 1e3;
 var Input = class {
   topic;
@@ -4843,7 +4827,7 @@ function decoded(source, input, onFailure, partition) {
       record.timestamp = value === null ? Math.max(0, partition?.timeMs ?? input.timestamp) : source.timestamp(record);
     if (!Number.isSafeInteger(record.timestamp) || record.timestamp < 0)
       throw new RangeError(
-        `${(0, import_node_util7.inspect)(record.timestamp)} is not a whole number of milliseconds since the epoch.`
+        `${(0, import_node_util6.inspect)(record.timestamp)} is not a whole number of milliseconds since the epoch.`
       );
     if (partition !== void 0 && record.timestamp > partition.timeMs)
       partition.checkTime?.(record.timestamp, input);
@@ -9512,7 +9496,7 @@ function lockOf(file) {
 }
 
 // streams/tasks/bad-records.ts
-var import_node_util8 = __toESM(require_node_util(), 1);
+var import_node_util7 = __toESM(require_node_util(), 1);
 
 // client/dead-letter.ts
 var FACT_PREFIX = "__streams.errors.";
@@ -9548,7 +9532,7 @@ var BadRecords = class {
   constructor(onError, warn, lateTopic) {
     if (onError !== "stop" && onError !== "skip" && !(typeof onError?.deadLetter === "string" && onError.deadLetter))
       throw new RangeError(
-        `onError is ${(0, import_node_util8.inspect)(onError)}. It must be 'stop', 'skip' or { deadLetter: 'TOPIC' }.`
+        `onError is ${(0, import_node_util7.inspect)(onError)}. It must be 'stop', 'skip' or { deadLetter: 'TOPIC' }.`
       );
     this.#onError = onError;
     this.warn = warn;

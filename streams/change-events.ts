@@ -131,7 +131,8 @@ export function newestColumnsOf(
     columnOf(
       name,
       absent && absent() === undefined ? undefined : valueOf(plain(absent?.()), meaning),
-      (value, scale) => valueOf(plain(value), scale === undefined ? meaning : { text: '', base64Scale: scale }),
+      (value, scale) =>
+        valueOf(plain(value), scale === undefined ? meaning : { text: '', base64Scale: scale }),
     ),
   )
   const fields = (fieldOf(readerOf(serde, true)(bytes).schema, 'after')?.fields ?? []).map((column) =>

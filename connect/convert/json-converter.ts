@@ -78,7 +78,9 @@ function decoder(options: Options, part: string, context: ConverterContext | und
     if (checksRounding && hasRoundedNumber(text)) {
       const problem = `A ${part} in plain JSON has a number with more digits than a JavaScript number keeps, so your plugin would get it rounded. To keep the digits, set ${part}.converter=StringConverter and parse the text in the plugin.`
       if (!options['allow.lossy.conversions'])
-        throw new Inexact(`${problem} To accept the rounding, set ${part}.converter.allow.lossy.conversions=true beside ${part}.converter.`)
+        throw new Inexact(
+          `${problem} To accept the rounding, set ${part}.converter.allow.lossy.conversions=true beside ${part}.converter.`,
+        )
       checksRounding = false
       context!.flag(`rounded ${part}`, problem)
     }

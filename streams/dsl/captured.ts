@@ -1,5 +1,11 @@
 /** The options that read a topic of change events as its database table. */
-import { fillPlaceholders, keyDecoder, type NewestColumns, newestColumnsOf, rowDecoder } from '../change-events.ts'
+import {
+  fillPlaceholders,
+  keyDecoder,
+  type NewestColumns,
+  newestColumnsOf,
+  rowDecoder,
+} from '../change-events.ts'
 import { capturedKey, json, type Serde } from '../serdes.ts'
 import { keyValueLayout, type Layout } from '../stores/layouts.ts'
 import type { LastRecord, StreamRecord } from '../topology/plan.ts'

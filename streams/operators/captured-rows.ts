@@ -52,7 +52,8 @@ export function withoutRepeats(topics: readonly string[], keys: Layout): Operato
       ownChecks[topics.indexOf(topic)]!(record)
       const [read, isRepeat] = [snapshotRows.get(record.value as Fields), has(record, REPEATED)]
       const hasKey = record.key !== null && !has(record, SHARED_KEY)
-      const isKnown = hasKey && noteKey(context, keys, record, read?.lsn ? `${read.lsn} ${runOf(record)}` : undefined)
+      const isKnown =
+        hasKey && noteKey(context, keys, record, read?.lsn ? `${read.lsn} ${runOf(record)}` : undefined)
       const isExact = hasKey && hasAllKeys
       const wasRead = wasReading(read?.writtenMs ?? 0) && isRepeat && !isExact
       const firstLsn = firstLsns[topics.indexOf(topic)]!

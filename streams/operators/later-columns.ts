@@ -20,7 +20,9 @@ export function withAllColumns(newest: Newest, next: Operator, isStream: boolean
       const lacks = ({ name }: { name: string }): boolean => !Object.hasOwn(row!, name)
       if (row && isEarlier && known!.columns.some(lacks)) {
         fill(row, known!, isStream)
-        if (isStream) for (const { name } of known!.columns.filter(lacks)) context.warn(`gets column ${name} of topic ${topic}${IS_NEW}`)
+        if (isStream)
+          for (const { name } of known!.columns.filter(lacks))
+            context.warn(`gets column ${name} of topic ${topic}${IS_NEW}`)
       }
       forward(record)
     }

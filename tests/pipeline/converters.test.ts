@@ -155,7 +155,11 @@ await describeWith(postgres, 'a captured row', (programs) => {
       { n: null },
     ],
     ['rewritten', 'ALTER TABLE $ ADD n int; ALTER TABLE $ ALTER n TYPE bigint USING amount', {}],
-    ['replaced', 'ALTER TABLE $ DROP amount, ADD n int NOT NULL DEFAULT 3, ADD memo text', { n: 3, memo: null }],
+    [
+      'replaced',
+      'ALTER TABLE $ DROP amount, ADD n int NOT NULL DEFAULT 3, ADD memo text',
+      { n: 3, memo: null },
+    ],
   ]
 
   test.each([
@@ -174,7 +178,9 @@ await describeWith(postgres, 'a captured row', (programs) => {
       const tables = MIGRATIONS.map(([table]) => table)
       const topicOf = (table: string) => `${name}.${name}.${table}`
       const inEach = (sqls: string[]) =>
-        server.query(tables.map((table, at) => sqls.at(at % sqls.length)!.replaceAll('$', `${name}.${table}`)).join(';'))
+        server.query(
+          tables.map((table, at) => sqls.at(at % sqls.length)!.replaceAll('$', `${name}.${table}`)).join(';'),
+        )
       await server.query(`CREATE SCHEMA ${name}`)
       await inEach(['CREATE TABLE $ (id int PRIMARY KEY, amount int); INSERT INTO $ VALUES (1, 10)'])
       await rest.put(
@@ -194,12 +200,12 @@ await describeWith(postgres, 'a captured row', (programs) => {
         for (const table of tables)
           if (kind === 'table')
             builder
-              .table(topicOf(table), captured<Row>({ ...options, store: table }))
+              .table(topicOf(table), captured({ ...options, store: table }))
               .toStream()
               .peek((row) => void (table === 'random' && (row!['token'] as string).length))
           else
             builder
-              .stream(topicOf(table), captured<Row>(options))
+              .stream(topicOf(table), captured(options))
               .groupBy(() => 'all', { name: table })
               .aggregate<Row[]>(
                 () => [],
@@ -234,7 +240,11 @@ await describeWith(postgres, 'a captured row', (programs) => {
       for (const table of tables) await scene.values(topicOf(table), 2)
       // Postgres forgets the first values of the columns.
       await server.query(`VACUUM FULL ${name}.constants, ${name}.required`)
-      await inEach(tables.map((table) => table === 'required' ? 'INSERT INTO $ VALUES (2, 0, 0)' : 'INSERT INTO $ VALUES (2)'))
+      await inEach(
+        tables.map((table) =>
+          table === 'required' ? 'INSERT INTO $ VALUES (2, 0, 0)' : 'INSERT INTO $ VALUES (2)',
+        ),
+      )
       const [first, liveRows] = [{ id: 1, amount: 10 }, await live.upTo(2)]
       expect(liveRows.map(([row]) => row)).toEqual(tables.map(() => first))
 
@@ -242,7 +252,9 @@ await describeWith(postgres, 'a captured row', (programs) => {
       expect(await replay.upTo(2)).toStrictEqual(
         liveRows.map((rows, at) => rows.with(0, { ...first, ...MIGRATIONS[at]![2] })),
       )
-      const warned = tables.filter((table) => replay.warnings.join().includes(`${topicOf(table)}, which is undefined`))
+      const warned = tables.filter((table) =>
+        replay.warnings.join().includes(`${topicOf(table)}, which is undefined`),
+      )
       expect(warned).toEqual(['random', 'volatile', 'dropped_default', 'generated', 'rewritten'])
 
       const copies = await (await start('tables', 'table')).upTo(2)
@@ -262,19 +274,30 @@ await describeWith(postgres, 'a captured row', (programs) => {
   test.each([
     ['RegexRouter', { regex: '.*', replacement: '$0' }, true],
     ['io.debezium.transforms.ExtractNewRecordState', {}, false],
-  ])('names older values only if its transform leaves the value alone: %s', async (type, keys, isNamed) => {
-    const name = `transformed_${isNamed}`
-    await server.query(`CREATE TABLE ${name} (id int PRIMARY KEY); INSERT INTO ${name} VALUES (1); ALTER TABLE ${name} ADD n int DEFAULT 7`)
-    const { rest } = await scene.worker('standalone')
-    await rest.put(name, connectorOf(server, name, {
-      'table.include.list': `public.${name}`,
-      transforms: 't',
-      ...Object.fromEntries(Object.entries({ type, ...keys }).map(([key, value]) => [`transforms.t.${key}`, value])),
-    }))
-    await scene.values(`${name}.public.${name}`, 1)
-    const [record] = await recordsOf(scene.bootstrap, `${name}.public.${name}`)
-    expect(record!.headers.some(({ key }) => key === OLDER_VALUES)).toBe(isNamed)
-  }, 120_000)
+  ])(
+    'names older values only if its transform leaves the value alone: %s',
+    async (type, keys, isNamed) => {
+      const name = `transformed_${isNamed}`
+      await server.query(
+        `CREATE TABLE ${name} (id int PRIMARY KEY); INSERT INTO ${name} VALUES (1); ALTER TABLE ${name} ADD n int DEFAULT 7`,
+      )
+      const { rest } = await scene.worker('standalone')
+      await rest.put(
+        name,
+        connectorOf(server, name, {
+          'table.include.list': `public.${name}`,
+          transforms: 't',
+          ...Object.fromEntries(
+            Object.entries({ type, ...keys }).map(([key, value]) => [`transforms.t.${key}`, value]),
+          ),
+        }),
+      )
+      await scene.values(`${name}.public.${name}`, 1)
+      const [record] = await recordsOf(scene.bootstrap, `${name}.public.${name}`)
+      expect(record!.headers.some(({ key }) => key === OLDER_VALUES)).toBe(isNamed)
+    },
+    120_000,
+  )
 
   describe('after a new nullable column in a quiet table', () => {
     async function capture(name: string, mode: string) {

@@ -74,7 +74,8 @@ export interface Description extends TableName {
 
 export type Described = TableName & Partial<Relation> & { readonly oid: number }
 type Attribute = RelationColumn &
-  Pick<Column, 'isRequired' | 'default' | 'isGenerated' | 'sources'> & Pick<ColumnShape, 'number'>
+  Pick<Column, 'isRequired' | 'default' | 'isGenerated' | 'sources'> &
+  Pick<ColumnShape, 'number'>
 type TypeRow = Omit<PostgresType, 'element'> & { readonly base: number; readonly item: number | null }
 
 const TABLES = `
@@ -177,7 +178,8 @@ export class Catalog {
     if (!this.#history) return description
     const { context, states, hidden } = this.#history
     const state = states.get(fullName(table))
-    if (state?.oid === table.oid && state.shape) description = withPast(description, JSON.parse(state.shape) as Shape, today)
+    if (state?.oid === table.oid && state.shape)
+      description = withPast(description, JSON.parse(state.shape) as Shape, today)
     return withStableKey(await hidden.mark(description, table.oid, lsn), states, context.settings)
   }
 

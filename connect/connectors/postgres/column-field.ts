@@ -66,10 +66,15 @@ export function fieldOf(
   const older = olderValueOf(column, form)
   // A registry refuses a new required field without a default. Migrations often drop the default once it has filled the rows.
   // The schema of a key must not change, and a transform may make a key of any field.
-  const isFilled = column.isRequired && use === 'value' && !properties['transforms'] && (column.hiding?.rule ?? -1) < 0
+  const isFilled =
+    column.isRequired && use === 'value' && !properties['transforms'] && (column.hiding?.rule ?? -1) < 0
   return {
     name,
-    schema: { ...form.schema, optional: !column.isRequired, default: keepsNull ? undefined : (usual ?? (isFilled ? (older ?? undefined) : undefined)) },
+    schema: {
+      ...form.schema,
+      optional: !column.isRequired,
+      default: keepsNull ? undefined : (usual ?? (isFilled ? (older ?? undefined) : undefined)),
+    },
     column,
     at,
     read,

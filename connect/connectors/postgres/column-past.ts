@@ -32,7 +32,8 @@ export function pastHeaderOf(
 ): string | undefined {
   const fieldNameOf = (name: string): string => adjusted(name, settings['field.name.adjustment.mode'])
   const entries = new Map<string, ColumnPast | null>()
-  for (const name of dropped) if (!columns.some((one) => one.name === name)) entries.set(fieldNameOf(name), null)
+  for (const name of dropped)
+    if (!columns.some((one) => one.name === name)) entries.set(fieldNameOf(name), null)
   for (const { name, schema, column, older } of fields) {
     const names = column.formerNames?.length ? column.formerNames.map(fieldNameOf) : undefined
     const isPlain = older === null && schema.optional && schema.default === undefined

@@ -1,5 +1,7 @@
-/** How Streams works with a serde of `brokerkit/schemas`. The two libraries share only these types, so neither loads the other. */
+/** How Streams works with a serde of `brokerkit/schemas`. The two libraries share only this file, so neither loads the other. */
 import type { Members } from './logical-types.js';
+/** Marks a value that was read only in part. Each library has its own copy of this file, so the symbol is global. */
+export declare const DROPPED: unique symbol;
 /** A place in a topology where a serde works. */
 export interface SchemaUse {
     /** Undefined if a function chooses the topic. */

@@ -13,10 +13,18 @@ export declare const snapshotRows: WeakMap<Fields, {
 }>;
 /** The function returns null for a deleted row. */
 export declare function rowDecoder(serde: Serde<unknown> | undefined, isSchemaless: boolean): (bytes: Buffer) => Fields | null;
-/**
- * The columns of an event, each with its value in a row from before the column. The connector's header has the values that it knows.
- * For the others, it guesses null, the default if the column is NOT NULL, or undefined.
- */
-export declare function absentValuesOf({ value: bytes, headers }: LastRecord, serde: Serde<unknown> | undefined): Fields;
+/** The columns of a topic's newest event, and what they were in older events. */
+export interface NewestColumns {
+    readonly columns: readonly {
+        readonly name: string;
+        readonly formerNames: readonly string[];
+        /** What the rows got when the column was added, if that is known. */
+        readonly older: unknown;
+        /** A value of its type: the default of its schema, or null if it is nullable. A computed default appears there as zero. */
+        readonly standIn: unknown;
+    }[];
+    readonly dropped: readonly string[];
+}
+export declare function newestColumnsOf({ value: bytes, headers }: LastRecord, serde: Serde<unknown> | undefined): NewestColumns;
 /** A placeholder says that a large value has not changed. This puts the former value in its place, or throws. */
 export declare function fillPlaceholders(row: Fields | null, table?: string, former?: () => Fields | null): Fields | null;

@@ -1,6 +1,6 @@
 /** How keys and values become bytes. A serde never sees null: null is a record without a key, or a tombstone. */
 import { Buffer } from 'node:buffer';
-import type { SerdeSchemas } from '../common/serde-schemas.js';
+import { type SerdeSchemas } from '../common/serde-schemas.js';
 import { type Duration } from './duration.js';
 export interface Serde<T> {
     /** A string is written as UTF-8. */

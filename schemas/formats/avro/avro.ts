@@ -137,7 +137,9 @@ function membersOf(record: Type, field?: string): Members {
 
 function absentValueOf(field: Field): unknown {
   if (field.default !== undefined) return defaultOf(field)
-  return field.type.kind === 'union' && field.type.branches.some(({ kind }) => kind === 'null') ? null : undefined
+  return field.type.kind === 'union' && field.type.branches.some(({ kind }) => kind === 'null')
+    ? null
+    : undefined
 }
 
 /** Looks through arrays, and through unions with null. */

@@ -21,14 +21,17 @@ test.each([
   expect(jsonText(record!.value)).toBe(expected)
 })
 
-test.each([`{"a":${LONG}}`, LONG])("a user's plugin does not get %s rounded, until that is allowed", (text) => {
-  const subjects: string[] = []
-  const context = { keepsDigits: false, flag: (subject: string) => void subjects.push(subject) }
-  expect(() => exactJson(text, context)).toThrow(Inexact)
-  expect(() => exactJson(text, context)).toThrow('value.converter.allow.lossy.conversions=true')
-  expect(exactJson(text, context, { 'allow.lossy.conversions': 'true' })).toEqual(JSON.parse(text))
-  expect(subjects).toHaveLength(1)
-})
+test.each([`{"a":${LONG}}`, LONG])(
+  "a user's plugin does not get %s rounded, until that is allowed",
+  (text) => {
+    const subjects: string[] = []
+    const context = { keepsDigits: false, flag: (subject: string) => void subjects.push(subject) }
+    expect(() => exactJson(text, context)).toThrow(Inexact)
+    expect(() => exactJson(text, context)).toThrow('value.converter.allow.lossy.conversions=true')
+    expect(exactJson(text, context, { 'allow.lossy.conversions': 'true' })).toEqual(JSON.parse(text))
+    expect(subjects).toHaveLength(1)
+  },
+)
 
 test("a user's plugin gets the floats of other languages, and large integers", () => {
   const text = '[0.30000000000000004,0.10000000000000001,12345678901234567890,1.10]'

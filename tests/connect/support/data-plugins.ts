@@ -29,7 +29,11 @@ export function transformOf(name: string, properties: Properties = {}): ReturnTy
 }
 
 /** Plain JSON as a built-in sink gets it. */
-export function exactJson(text: string, context: Partial<ConverterContext> = { keepsDigits: true }, properties: Properties = {}): Value {
+export function exactJson(
+  text: string,
+  context: Partial<ConverterContext> = { keepsDigits: true },
+  properties: Properties = {},
+): Value {
   const plugin = pluginNamed('JsonConverter') as Converter
   const codec = plugin.create(settingsOf(plugin, properties), 'value', context as ConverterContext)
   return codec.decode(Buffer.from(text), 'topic').value

@@ -517,7 +517,11 @@ describe('a stream of rows that a migration reads again', () => {
 })
 
 describe('older events, if the connector does not name their values', () => {
-  const TYPES: Record<string, object> = { fee: { default: 3 }, due: { optional: true, default: 3 }, note: { optional: true } }
+  const TYPES: Record<string, object> = {
+    fee: { default: 3 },
+    due: { optional: true, default: 3 },
+    note: { optional: true },
+  }
   const event = (after: Record<string, unknown>, op = 'c') => {
     const fields = Object.keys(after).map((field) => ({ field, type: 'int32', ...TYPES[field] }))
     const schema = { type: 'struct', fields: [{ field: 'after', type: 'struct', fields }] }
@@ -534,14 +538,19 @@ describe('older events, if the connector does not name their values', () => {
   ])('get only what is certain in a stream after %s', async (_, old, now, inStream, inTable) => {
     const [topic, seen] = [await scene.topic('in', 1, WHOLE), [] as unknown[]]
     await scene.write(topic, [event({ id: 1, ...old }), event({ id: 2, ...now })])
-    await scene.start({}, built((b) => b.stream(topic, captured()).peek((row) => void seen.push(row))))
+    await scene.start(
+      {},
+      built((b) => b.stream(topic, captured()).peek((row) => void seen.push(row))),
+    )
     await waitUntil(() => seen.length === 2, 'the stream is at the end')
     const first = { id: 1, ...old, ...inStream }
     expect(seen[0]).toEqual(first)
     expect(scene.warnings.map((one) => /column (\w+) .* undefined in earlier rows/.exec(one)![1])).toEqual(
       Object.keys(now).filter((name) => !(name in first)),
     )
-    const table = (await scene.start({ 'application.id': `${scene.name}-table` }, copyOf(topic))).store('rows')
+    const table = (await scene.start({ 'application.id': `${scene.name}-table` }, copyOf(topic))).store(
+      'rows',
+    )
     await waitUntil(() => table.get(2) !== undefined, 'the table is at the end')
     expect(table.get(1)).toEqual({ id: 1, ...old, ...inTable })
   })
@@ -552,7 +561,10 @@ describe('older events, if the connector does not name their values', () => {
     await scene.write(topic, [{ ...event({ id: 2, fee: 1 }), partition: 1 }])
     async function warningsOf(id: string, accepted: string): Promise<string> {
       const topology = built((b) => b.stream(topic, captured()).peek(() => {}))
-      const streams = await scene.start({ 'application.id': scene.name + id, 'accept.warnings': accepted }, topology)
+      const streams = await scene.start(
+        { 'application.id': scene.name + id, 'accept.warnings': accepted },
+        topology,
+      )
       await waitUntil(() => streams.status().processed === 2, 'the stream is at the end')
       return scene.warnings.splice(0).join()
     }

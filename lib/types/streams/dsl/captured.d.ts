@@ -1,5 +1,5 @@
 /** The options that read a topic of change events as its database table. */
-import { type Fields } from '../change-events.js';
+import { type NewestColumns } from '../change-events.js';
 import { type Serde } from '../serdes.js';
 import { type Layout } from '../stores/layouts.js';
 import type { LastRecord, StreamRecord } from '../topology/plan.js';
@@ -23,7 +23,7 @@ export declare function keysLayout(topic: string, given: string | undefined): La
 interface Events {
     /** It leaves placeholders to the next steps. */
     readonly value: Serde<unknown>;
-    readonly absentValuesOf: (last: LastRecord) => Fields;
+    readonly newestColumnsOf: (last: LastRecord) => NewestColumns;
 }
 export declare function isCaptured(value: Serde<unknown> | undefined): boolean;
 /** Undefined unless the serde comes from `captured()`. */

@@ -58,7 +58,9 @@ function written({
     key: text(json.encode(key, keySchema, topic)),
     value: text(json.encode(value, valueSchema, topic)),
     // Debezium has no such header.
-    headers: headers.filter((one) => one.key !== OLDER_VALUES).map((one) => [one.key, text(header.encode(one.value, one.schema, topic))!]),
+    headers: headers
+      .filter((one) => one.key !== OLDER_VALUES)
+      .map((one) => [one.key, text(header.encode(one.value, one.schema, topic))!]),
   }
 }
 
