@@ -12892,12 +12892,12 @@ var RULES5 = {
 };
 function settingsOf4(options, warn) {
   const known = checkedOptions(RULES5, options, options?.onWarning ?? warn);
-  const { groupId, acknowledgement = "implicit", acquireMode = "batch_optimized", onAcknowledged } = known;
+  const { groupId, acknowledgement, acquireMode = "batch_optimized", onAcknowledged } = known;
   if (!groupId?.trim())
     throw new RangeError("ShareConsumer needs the id of its share group. Write groupId: 'NAME'.");
-  const own = { groupId, acknowledgement, acquireMode, ...given({ onAcknowledged }) };
+  const own = { groupId, acquireMode, ...given({ acknowledgement, onAcknowledged }) };
   for (const name of ["acknowledgement", "acquireMode"])
-    if (!CHOICES[name].some((choice) => choice === own[name]))
+    if (name in own && !CHOICES[name].some((choice) => choice === own[name]))
       throw new RangeError(`${name} is ${own[name]}. It must be ${CHOICES[name].join(" or ")}.`);
   const shared2 = Object.fromEntries(Object.entries(known).filter(([name]) => name in SHARED_KINDS));
   return { ...settingsOf3(shared2), ...own };
@@ -13145,11 +13145,12 @@ var ShareConsumer = class {
       throw new RangeError("This consumer has no topics. Call subscribe before poll.");
     checkCount("maxRecords", maxRecords);
     if (signal?.aborted) return [];
-    this.#sendAcknowledgements();
+    const { acknowledgement } = this.settings;
+    if (acknowledgement !== void 0) this.#sendAcknowledgements();
     const [open] = this.#inHand.keys();
     if (open !== void 0)
       throw new RangeError(
-        `Call acknowledge for each record before the next poll. It is missing for ${placeOf(open)}.`
+        acknowledgement === void 0 ? `The last poll, from ${placeOf(open)} on, is not accepted. Call "await queue.commit()" when its jobs are finished. To release jobs that fail, use work, or pass acknowledgement: 'explicit'. Pass acknowledgement: 'implicit' only if no poll ever follows an unfinished job.` : `Call acknowledge for each record before the next poll. It is missing for ${placeOf(open)}.`
       );
     const deadlineMs = performance.now() + timeoutMs;
     clearTimeout(this.#idleTimer);
@@ -13189,7 +13190,7 @@ var ShareConsumer = class {
       throw new RangeError(
         "work acknowledges by itself. Return to accept, throw to release, or throw new Reject()."
       );
-    if (this.settings.acknowledgement === "implicit")
+    if (this.settings.acknowledgement !== "explicit")
       throw new RangeError(
         "acknowledge needs the option acknowledgement: 'explicit' (share.acknowledgement.mode)."
       );
@@ -13272,7 +13273,7 @@ var ShareConsumer = class {
     }
   }
   #sendAcknowledgements() {
-    const usual = this.settings.acknowledgement === "implicit" ? "accept" : void 0;
+    const usual = this.settings.acknowledgement === "explicit" ? void 0 : "accept";
     for (const [record, { lock, type = usual, failure }] of this.#inHand) {
       if (type === void 0) continue;
       this.#inHand.delete(record);

@@ -14,8 +14,8 @@ export interface Acknowledged extends TopicPartition {
 
 interface OwnSettings {
   readonly groupId: string
-  /** With `implicit`, the next poll or commit accepts the records of a poll. With `explicit`, call `acknowledge` for each. */
-  readonly acknowledgement: 'implicit' | 'explicit'
+  /** By default, `commit` accepts the records of a poll. With `implicit`, the next poll does too. With `explicit`, call `acknowledge` for each. */
+  readonly acknowledgement?: 'implicit' | 'explicit'
   /** With `batch_optimized`, a poll may return more than `maxPollRecords` to finish a batch. `work` always uses `record_limit`. */
   readonly acquireMode: 'batch_optimized' | 'record_limit'
   /** Gets the outcome of each accept, release and reject. */
@@ -82,12 +82,12 @@ export function settingsOf(
   warn?: Warn,
 ): ShareConsumerSettings & ConsumerSettings {
   const known = checkedOptions(RULES, options, options?.onWarning ?? warn)
-  const { groupId, acknowledgement = 'implicit', acquireMode = 'batch_optimized', onAcknowledged } = known
+  const { groupId, acknowledgement, acquireMode = 'batch_optimized', onAcknowledged } = known
   if (!groupId?.trim())
     throw new RangeError("ShareConsumer needs the id of its share group. Write groupId: 'NAME'.")
-  const own = { groupId, acknowledgement, acquireMode, ...given({ onAcknowledged }) }
+  const own = { groupId, acquireMode, ...given({ acknowledgement, onAcknowledged }) }
   for (const name of ['acknowledgement', 'acquireMode'] as const)
-    if (!CHOICES[name].some((choice) => choice === own[name]))
+    if (name in own && !CHOICES[name].some((choice) => choice === own[name]))
       throw new RangeError(`${name} is ${own[name]}. It must be ${CHOICES[name].join(' or ')}.`)
   const shared = Object.fromEntries(Object.entries(known).filter(([name]) => name in SHARED_KINDS))
   return { ...consumerSettingsOf(shared), ...own }

@@ -159,11 +159,14 @@ export class ShareConsumer {
     checkCount('maxRecords', maxRecords)
     // A loop that an abort has cut short may come here once more. That accepts nothing.
     if (signal?.aborted) return []
-    this.#sendAcknowledgements()
+    const { acknowledgement } = this.settings
+    if (acknowledgement !== undefined) this.#sendAcknowledgements()
     const [open] = this.#inHand.keys()
     if (open !== undefined)
       throw new RangeError(
-        `Call acknowledge for each record before the next poll. It is missing for ${placeOf(open)}.`,
+        acknowledgement === undefined
+          ? `The last poll, from ${placeOf(open)} on, is not accepted. Call "await queue.commit()" when its jobs are finished. To release jobs that fail, use work, or pass acknowledgement: 'explicit'. Pass acknowledgement: 'implicit' only if no poll ever follows an unfinished job.`
+          : `Call acknowledge for each record before the next poll. It is missing for ${placeOf(open)}.`,
       )
 
     const deadlineMs = performance.now() + timeoutMs
@@ -205,7 +208,7 @@ export class ShareConsumer {
       throw new RangeError(
         'work acknowledges by itself. Return to accept, throw to release, or throw new Reject().',
       )
-    if (this.settings.acknowledgement === 'implicit')
+    if (this.settings.acknowledgement !== 'explicit')
       throw new RangeError(
         "acknowledge needs the option acknowledgement: 'explicit' (share.acknowledgement.mode).",
       )
@@ -295,7 +298,7 @@ export class ShareConsumer {
   }
 
   #sendAcknowledgements(): void {
-    const usual = this.settings.acknowledgement === 'implicit' ? 'accept' : undefined
+    const usual = this.settings.acknowledgement === 'explicit' ? undefined : 'accept'
     for (const [record, { lock, type = usual, failure }] of this.#inHand) {
       if (type === undefined) continue
       this.#inHand.delete(record)

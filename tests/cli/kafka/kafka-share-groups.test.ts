@@ -289,6 +289,7 @@ test('--pause holds the jobs until --resume, and refuses a mistyped group', asyn
   const name = await scene.queue(['a'])
   const worker = scene.subscriber(name)
   expect(await worker.poll({ timeoutMs: 30_000 })).toHaveLength(1)
+  await worker.commit()
   expect((await run(`kafka-share-groups --pause --group ${name}`)).code).toBe(0)
   expect((await run(`kafka-share-groups --describe --group ${name}`)).stderr).toContain('is paused')
   await scene.write(name, ['b'])

@@ -31,10 +31,13 @@ async function polled(consumer: ShareConsumer): Promise<string[]> {
 }
 
 describe('poll', () => {
-  test('the next poll or a commit accepts the records, and close alone releases them', async () => {
+  test('with implicit, the next poll or a commit accepts the records, and close alone releases them', async () => {
     const queue = await scene.queue(['a', 'b'])
     const outcomes: Acknowledged[] = []
-    const first = scene.subscriber(queue, { onAcknowledged: (outcome) => outcomes.push(outcome) })
+    const first = scene.subscriber(queue, {
+      acknowledgement: 'implicit',
+      onAcknowledged: (outcome) => outcomes.push(outcome),
+    })
     expect(await polled(first)).toEqual(['a#1', 'b#1'])
     await scene.write(queue, ['c'])
     expect(await polled(first)).toEqual(['c#1'])
@@ -47,6 +50,24 @@ describe('poll', () => {
     await second.commit()
     await scene.drained(queue)
     expect(scene.warnings).toEqual([])
+  })
+
+  test('by default, the poll after an error accepts no job, and a commit does', async () => {
+    const queue = await scene.queue(['a', 'b'])
+    const failing = scene.subscriber(queue)
+    expect(await polled(failing)).toEqual(['a#1', 'b#1'])
+    await expect(failing.poll({ timeoutMs: 0 })).rejects.toThrow(
+      `The last poll, from offset 0 of ${queue}-0 on, is not accepted. Call "await queue.commit()"`,
+    )
+    await failing.close()
+
+    const advised = scene.subscriber(queue)
+    expect((await advised.poll()).map(({ offset }) => offset)).toEqual([0, 1])
+    await advised.commit()
+    await scene.write(queue, ['c'])
+    expect(await polled(advised)).toEqual(['c#1'])
+    await advised.commit()
+    await scene.drained(queue)
   })
 
   test('only a released record comes again, and a renewed one stays with its member', async () => {

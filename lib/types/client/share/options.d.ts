@@ -10,8 +10,8 @@ export interface Acknowledged extends TopicPartition {
 }
 interface OwnSettings {
     readonly groupId: string;
-    /** With `implicit`, the next poll or commit accepts the records of a poll. With `explicit`, call `acknowledge` for each. */
-    readonly acknowledgement: 'implicit' | 'explicit';
+    /** By default, `commit` accepts the records of a poll. With `implicit`, the next poll does too. With `explicit`, call `acknowledge` for each. */
+    readonly acknowledgement?: 'implicit' | 'explicit';
     /** With `batch_optimized`, a poll may return more than `maxPollRecords` to finish a batch. `work` always uses `record_limit`. */
     readonly acquireMode: 'batch_optimized' | 'record_limit';
     /** Gets the outcome of each accept, release and reject. */
