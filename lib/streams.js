@@ -1022,7 +1022,7 @@ function columnTypeCheck(topic) {
         else if (former !== type)
           warn(
             column,
-            ` as type ${type}, and earlier rows had type ${former}. If your functions convert it, as with Number(), nothing is wrong. Otherwise its sums and foreign keys are wrong: fix the functions, and reset the application, which deletes its state.`
+            ` as type ${type}, and earlier rows had type ${former}. If your functions convert it, as with Number(), nothing is wrong. Otherwise comparisons and foreign keys may be wrong: fix the functions, and reset the application, which deletes its state.`
           );
       }
     }
@@ -2879,6 +2879,30 @@ function bySession(gapMs, graceMs, retentionMs) {
   };
 }
 
+// streams/operators/joined-digits.ts
+var DIGITS = /^-?\d+(\.\d+)?$/;
+function withoutJoinedDigits(method, add) {
+  function check(before, after, value) {
+    if (typeof after !== "string" || typeof before !== "number" && typeof before !== "bigint") return;
+    for (const [name, digits] of Object.entries(isFields2(value) ? value : { "": value }))
+      if (typeof digits === "string" && DIGITS.test(digits) && (after === `${before}${digits}` || after === `${digits}${before}`))
+        throw new StreamsError(
+          `The function of ${method}() has joined a number and a string of digits${name && `, the field ${name},`} instead of adding them. Decimals are strings. Convert it, as with Number(), and start again. This sum is not stored, so it needs no reset.`
+        );
+  }
+  return (...values) => {
+    const [sum2, value] = values;
+    const fields = isFields2(sum2) ? { ...sum2 } : void 0;
+    const result = add(...values);
+    check(sum2, result, value);
+    if (fields && isFields2(result)) for (const name in fields) check(fields[name], result[name], value);
+    return result;
+  };
+}
+function isFields2(value) {
+  return typeof value === "object" && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value);
+}
+
 // streams/dsl/folds.ts
 var COUNT = {
   kind: "AGGREGATE",
@@ -2890,7 +2914,7 @@ var COUNT = {
   merge: (count, other) => count + other
 };
 function reducerOf(given) {
-  const reduce = returning("reduce", given);
+  const reduce = withoutJoinedDigits("reduce", returning("reduce", given));
   return (sum2, value) => sum2 === null ? value : reduce(sum2, value);
 }
 function reducing(given) {
@@ -2902,7 +2926,7 @@ function aggregating(initial, add) {
     kind: "AGGREGATE",
     serde: internal,
     initial: returning("aggregate", initial),
-    add: returning("aggregate", add)
+    add: withoutJoinedDigits("aggregate", returning("aggregate", add))
   };
 }
 function mergerOf(merge) {

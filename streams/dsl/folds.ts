@@ -1,5 +1,6 @@
 /** Turns the arguments of count, reduce and aggregate into folds. Streams, windows, sessions and tables share them. */
 import type { Fold } from '../operators/aggregations.ts'
+import { withoutJoinedDigits } from '../operators/joined-digits.ts'
 import { returning } from '../operators/user-functions.ts'
 import { internal, long } from '../serdes.ts'
 
@@ -15,7 +16,7 @@ export const COUNT: Fold = {
 
 /** A reducer gets no key, so `Math.max` is one. */
 export function reducerOf(given: unknown): Fold['add'] {
-  const reduce = returning('reduce', given)
+  const reduce = withoutJoinedDigits('reduce', returning('reduce', given))
   return (sum, value) => (sum === null ? value : reduce(sum, value))
 }
 
@@ -29,7 +30,7 @@ export function aggregating(initial: unknown, add: unknown): Fold {
     kind: 'AGGREGATE',
     serde: internal,
     initial: returning('aggregate', initial),
-    add: returning('aggregate', add),
+    add: withoutJoinedDigits('aggregate', returning('aggregate', add)),
   }
 }
 

@@ -33,7 +33,7 @@ export function columnTypeCheck(topic: string): RowCheck {
         else if (former !== type)
           warn(
             column,
-            ` as type ${type}, and earlier rows had type ${former}. If your functions convert it, as with Number(), nothing is wrong. Otherwise its sums and foreign keys are wrong: fix the functions, and reset the application, which deletes its state.`,
+            ` as type ${type}, and earlier rows had type ${former}. If your functions convert it, as with Number(), nothing is wrong. Otherwise comparisons and foreign keys may be wrong: fix the functions, and reset the application, which deletes its state.`,
           )
       }
     }

@@ -192,3 +192,41 @@ test('a join passes on the date 9999-12-31 with the serde that its error names',
   expect(() => joined({})).toThrow("json({ largeNumbers: 'bigint' })")
   expect(joined({ value: json({ largeNumbers: 'bigint' }) })).toEqual({ c: 253402214400000000n })
 })
+
+describe('a column of integers becomes one of decimals', () => {
+  type Row = { cents: number }
+  type Add = (sum: number & { total: number }, row: Row) => unknown
+  const sums = (initial: () => unknown, add: Add) => {
+    const driver = drive((b) =>
+      b
+        .stream('in', { value: json() })
+        .groupByKey()
+        .aggregate(initial, add as never, { store: 'sums' }),
+    )
+    for (const cents of [10, '5.00']) driver.input('in').pipe({ cents }, { key: 'a' })
+    return driver.store('sums').get('a')
+  }
+
+  test.each<[string, () => unknown, Add]>([
+    ['a number', () => 0, (sum, { cents }) => sum + cents],
+    ['a field', () => ({ total: 0 }), ({ total }, { cents }) => ({ total: cents + total })],
+    ['a field that changes in place', () => ({ total: 0 }), (sum, { cents }) => ((sum.total += cents), sum)],
+  ])('a sum in %s stops instead of joining the digits', (_name, initial, add) => {
+    expect(() => sums(initial, add)).toThrow('a string of digits, the field cents, instead of adding them')
+  })
+
+  test('the advised conversion adds them, and the latest value may change its type', () => {
+    expect(
+      sums(
+        () => 0,
+        (sum, { cents }) => sum + Number(cents as unknown),
+      ),
+    ).toBe(15)
+    expect(
+      sums(
+        () => 0,
+        (_sum, { cents }) => cents,
+      ),
+    ).toBe('5.00')
+  })
+})
