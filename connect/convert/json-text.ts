@@ -3,6 +3,7 @@ import { LOGICAL, type Schema, type Value } from '../plugin/data.ts'
 import { javaDecimal, scaleOf } from './decimal.ts'
 import { unscaledBytes, unscaledOf } from '../../schemas/formats/decimal.ts'
 import { ExactNumber, fitsFloat64 } from './exact-number.ts'
+import { Inexact } from './inexact.ts'
 import { numberText } from './value-text.ts'
 import {
   bufferOf,
@@ -10,6 +11,7 @@ import {
   fieldOf,
   fits,
   inPlaceOfNull,
+  placeOf,
   isFields,
   isList,
   isMap,
@@ -97,7 +99,8 @@ function checkDepth(depth: number): void {
 }
 
 export interface JsonStyle {
-  readonly decimals: 'BASE64' | 'NUMERIC'
+  /** With `choice`, a Decimal stops the task, which names that setting. */
+  readonly decimals: 'BASE64' | 'NUMERIC' | { readonly choice: string }
   /** Whether the schema's default takes the place of null. */
   readonly usesDefaults: boolean
   /** An entry of a map whose keys are no strings is an object with `key` and `value`, and not a pair. */
@@ -118,7 +121,7 @@ export const jsonText = jsonWriter({ decimals: 'BASE64', usesDefaults: false })
 
 function writerOf(schema: Schema, style: JsonStyle, path: string): Write {
   const refuse = (value: Value): never => mismatch(value, schema, path)
-  const write = logicalWriter(schema, style, refuse) ?? typeWriter(schema, style, path, refuse)
+  const write = logicalWriter(schema, style, path, refuse) ?? typeWriter(schema, style, path, refuse)
   const usual = inPlaceOfNull(schema, style.usesDefaults)
   return (given) => {
     const value = given ?? usual
@@ -127,13 +130,24 @@ function writerOf(schema: Schema, style: JsonStyle, path: string): Write {
   }
 }
 
-function logicalWriter(schema: Schema, style: JsonStyle, refuse: Write): Write | undefined {
+function logicalWriter(
+  schema: Schema,
+  { decimals }: JsonStyle,
+  path: string,
+  refuse: Write,
+): Write | undefined {
   if (schema.name === LOGICAL.decimal) {
+    if (typeof decimals === 'object')
+      return () => {
+        throw new Inexact(
+          `${placeOf(path)} is a decimal. Set ${decimals.choice}=NUMERIC to write its digits as a number. ${decimals.choice}=BASE64 writes its bytes without the scale, so 1.50 and 150 look the same.`,
+        )
+      }
     const scale = scaleOf(schema)
     return (value) => {
       const unscaled = typeof value === 'object' ? undefined : unscaledOf(String(value), scale)
       if (unscaled === undefined) return refuse(value)
-      return style.decimals === 'NUMERIC' ? javaDecimal(unscaled, scale) : bytesText(unscaledBytes(unscaled))
+      return decimals === 'NUMERIC' ? javaDecimal(unscaled, scale) : bytesText(unscaledBytes(unscaled))
     }
   }
   const unitMs = TIME_UNITS_MS.get(schema.name)

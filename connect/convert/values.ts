@@ -83,8 +83,12 @@ export function kindOf(value: Value): string {
 }
 
 /** `path` is empty for the whole value, and has a dot before each field. */
+export function placeOf(path: string): string {
+  return path === '' ? 'The data' : `The field ${path.replace(/^\./, '')}`
+}
+
 export function mismatch(value: Value, schema: Schema, path: string): never {
-  const subject = path === '' ? 'The data' : `The field ${path.replace(/^\./, '')}`
+  const subject = placeOf(path)
   if (value === null) throw new Error(`${subject} is null or missing, but its schema is not optional.`)
   const scale = schema.parameters?.['scale']
   const name = schema.name === undefined ? '' : ` (${schema.name}${scale ? `, scale ${scale}` : ''})`

@@ -93,7 +93,10 @@ export const aivenHttpSink = defineSink({
     const { 'http.authorization.type': login, 'http.headers.content.type': type } = settings
     // Settings are trimmed, and these texts are often line feeds.
     const { prefix = '', separator = '\n', suffix = '\n' } = below('batch.', properties)
-    const json = jsonWriter({ decimals: settings['decimal.format'], usesDefaults: false })
+    const json = jsonWriter({
+      decimals: settings['decimal.format'] ?? { choice: 'decimal.format' },
+      usesDefaults: false,
+    })
     const headers = {
       ...parseHeaders(settings['http.headers.additional'], ','),
       ...(type && { 'content-type': type }),

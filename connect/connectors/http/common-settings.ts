@@ -54,8 +54,8 @@ export const commonSettings = {
     doc: 'How many requests a task sends at once, for records with different keys.',
   }),
   'decimal.format': setting.choice(['BASE64', 'NUMERIC'], {
-    default: 'BASE64',
-    doc: 'How a Decimal is written in JSON.',
+    optional: true,
+    doc: 'How a Decimal is written in JSON. BASE64 lacks the scale. Unless it is set, a Decimal stops the task.',
   }),
   'oauth2.client.id': setting.text({ optional: true, doc: 'The client that asks for a token.' }),
   'oauth2.client.secret': setting.secret({ optional: true, doc: 'The secret of that client.' }),

@@ -96,7 +96,10 @@ function itemMaker({ settings, log }: ConfluentContext): (record: SinkRecord) =>
 function contentMaker(settings: ConfluentContext['settings']): (record: SinkRecord) => Item['content'] {
   const isJson = settings['request.body.format'] === 'json'
   const textOf = isJson
-    ? jsonWriter({ decimals: settings['decimal.format'], usesDefaults: false })
+    ? jsonWriter({
+        decimals: settings['decimal.format'] ?? { choice: 'decimal.format' },
+        usesDefaults: false,
+      })
     : valueText
   const patterns =
     settings['regex.patterns']?.split(settings['regex.separator']).map((text) => patternOf(text)) ?? []

@@ -81,7 +81,10 @@ function checkName(name: string): void {
 
 function formatOf({ settings, properties }: S3Context): (record: SinkRecord) => Buffer {
   if (settings['format.class'] === 'JsonFormat') {
-    const json = jsonWriter({ decimals: settings['json.decimal.format'], usesDefaults: false })
+    const json = jsonWriter({
+      decimals: settings['json.decimal.format'] ?? { choice: 'json.decimal.format' },
+      usesDefaults: false,
+    })
     return ({ value, valueSchema }) => Buffer.from(`${json(value, valueSchema)}\n`)
   }
   // Settings are trimmed, and a separator is often white space.

@@ -66,8 +66,8 @@ const settings = {
     { doc: 'JsonFormat writes a line of JSON for each value, and ByteArrayFormat writes its bytes.' },
   ),
   'json.decimal.format': setting.choice(['BASE64', 'NUMERIC'], {
-    default: 'BASE64',
-    doc: 'How JsonFormat writes a Decimal.',
+    optional: true,
+    doc: 'How JsonFormat writes a Decimal. BASE64 lacks the scale. Unless it is set, a Decimal stops the task.',
   }),
   'format.bytearray.extension': setting.text({
     default: '.bin',

@@ -12,10 +12,20 @@ import {
 import { branchesOf, wrap } from '../../../schemas/formats/avro/unions.ts'
 import { type Field, LOGICAL, type Schema, type Value } from '../../plugin/data.ts'
 import { decimalBytes, scaleOf } from '../decimal.ts'
-import { entriesOf, fieldOf, isFields, isList, isMap, mismatch, setField, TIME_UNITS_MS } from '../values.ts'
+import {
+  entriesOf,
+  fieldOf,
+  isFields,
+  isList,
+  isMap,
+  mismatch,
+  setField,
+  TIME_UNITS_MS,
+  placeOf,
+} from '../values.ts'
 import { fieldNameOf, PRIMITIVES, soleBranch, UNION } from './avro-schema.ts'
 import type { AvroOptions } from './converters.ts'
-import { checkUnit, countOf, lacksField, otherType, placeOf, same, withNulls } from './mapping.ts'
+import { checkUnit, countOf, lacksField, otherType, same, withNulls } from './mapping.ts'
 
 type Write = (value: Value) => unknown
 

@@ -10,18 +10,10 @@ import { LOGICAL, type Schema, type Value } from '../../plugin/data.ts'
 import { scaleOf } from '../decimal.ts'
 import { digitsOf, payloadReader } from '../json-payload.ts'
 import { jsonWriter, parseJson } from '../json-text.ts'
-import { fieldOf, isFields, isList } from '../values.ts'
+import { fieldOf, isFields, isList, placeOf } from '../values.ts'
 import type { JsonOptions } from './converters.ts'
 import { connectSchemaOf, jsonSchemaOf } from './json-schemas.ts'
-import {
-  checkUnit,
-  isLogical,
-  type Mapping,
-  otherType,
-  placeOf,
-  unlessSchemaless,
-  type Warn,
-} from './mapping.ts'
+import { checkUnit, isLogical, type Mapping, otherType, unlessSchemaless, type Warn } from './mapping.ts'
 
 /** A float64 holds each number of up to 15 digits. */
 const LONG_NUMBER = /(?:^|[:,[])\s*-?\d[\d.]{15}/

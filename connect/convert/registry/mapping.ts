@@ -4,7 +4,7 @@ import { type Meaning, meaningOf } from '../../../common/logical-types.ts'
 import { type Data, LOGICAL, type Schema, type Value } from '../../plugin/data.ts'
 import { jsonText } from '../json-text.ts'
 import { schemaText } from '../json-schema.ts'
-import { isTimeCount, mismatch, TIME_UNITS_MS } from '../values.ts'
+import { isTimeCount, mismatch, TIME_UNITS_MS, placeOf } from '../values.ts'
 
 /** `warn` shows a text in the task's status. `lose` says that the format or Connect cannot hold a part of the data, and may throw. */
 export type Warn = (text: string) => void
@@ -60,10 +60,6 @@ export function unlessSchemaless<T>(walk: () => T): T | undefined {
 }
 
 /** `path` has a dot before each field. */
-export function placeOf(path: string): string {
-  return path === '' ? 'The data' : `The field ${path.replace(/^\./, '')}`
-}
-
 export function dateOf(count: number | bigint, schema: Schema, path: string): Date {
   const date = new Date(Number(count) * TIME_UNITS_MS.get(schema.name)!)
   if (Number.isNaN(date.getTime()) || !isTimeCount(Number(count), schema))

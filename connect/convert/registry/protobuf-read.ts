@@ -13,10 +13,10 @@ import { type Fields, LOGICAL, type PrimitiveType, type Schema, type Value } fro
 import { decimalSchema, scaleOf } from '../decimal.ts'
 import { decimalText, scaledText, unscaledOf } from '../../../schemas/formats/decimal.ts'
 import { shortestFloat } from '../value-text.ts'
-import { DAY_MS, fits, mismatch, setField, TIME_SCHEMAS } from '../values.ts'
+import { DAY_MS, fits, mismatch, setField, TIME_SCHEMAS, placeOf } from '../values.ts'
 import { PRECISION } from './avro-schema.ts'
 import type { ProtobufOptions } from './converters.ts'
-import { dateOf, isLogical, optional, placeOf, type Reading, same, Walk, type Warn } from './mapping.ts'
+import { dateOf, isLogical, optional, type Reading, same, Walk, type Warn } from './mapping.ts'
 import { isWrapper, LOGICAL_MESSAGES, PARAMETER, UNION, UNNAMED } from './protobuf-schema.ts'
 import type { Message } from './protobuf-write.ts'
 

@@ -1,9 +1,10 @@
 /** Describes a schema of Connect as .proto text. In a subject's first version, fields are numbered in their order, as by Confluent's converter. */
+import { placeOf } from '../values.ts'
 import { within } from '../../../schemas/formats/protobuf/source.ts'
 import { type Field, LOGICAL, type PrimitiveType, type Schema } from '../../plugin/data.ts'
 import { PRECISION } from './avro-schema.ts'
 import type { ProtobufOptions } from './converters.ts'
-import { isLogical, Names, placeOf, validName } from './mapping.ts'
+import { isLogical, Names, validName } from './mapping.ts'
 import { FieldNumbers } from './protobuf-numbers.ts'
 
 export const UNNAMED = 'ConnectDefault'

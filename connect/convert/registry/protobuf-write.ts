@@ -3,7 +3,7 @@ import { layoutOf, type Slot } from '../../../schemas/formats/protobuf/layout.ts
 import { type Field, type Fields, LOGICAL, type Schema, type Value } from '../../plugin/data.ts'
 import { scaledText, unscaledOf } from '../../../schemas/formats/decimal.ts'
 import { scaleOf } from '../decimal.ts'
-import { entriesOf, fieldOf, isFields, isList, isMap, mismatch, setField } from '../values.ts'
+import { entriesOf, fieldOf, isFields, isList, isMap, mismatch, setField, placeOf } from '../values.ts'
 import type { ProtobufOptions } from './converters.ts'
 import {
   checkUnit,
@@ -11,7 +11,6 @@ import {
   isLogical,
   lacksField,
   otherType,
-  placeOf,
   same,
   validName,
   type Warn,

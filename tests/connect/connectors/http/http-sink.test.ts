@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http'
 
 import { aivenHttpSink } from '../../../../connect/connectors/http/aiven-sink.ts'
 import { httpSink } from '../../../../connect/connectors/http/http-sink.ts'
-import type { Value } from '../../../../connect/plugin/data.ts'
+import { LOGICAL, type Schema, type Value } from '../../../../connect/plugin/data.ts'
 import type { Sink } from '../../../../connect/plugin/plugins.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
 import { testAuthority } from '../../../support/certificates.ts'
@@ -26,6 +26,7 @@ async function write(
   values: Value[],
   keys: Value[] = [],
   sink: Sink = httpSink,
+  valueSchema?: Schema,
 ): Promise<void> {
   context = sinkContext(sink, {
     [sink === httpSink ? 'http.api.url' : 'http.url']: server.url + path,
@@ -42,6 +43,7 @@ async function write(
         topic: 'orders',
         key: keys[offset],
         value,
+        valueSchema,
         origin: { topic: 'orders', partition: 0, offset },
       })),
     )
@@ -314,3 +316,20 @@ test('a failure in the body ends the task by default, and its advice lets it go 
   await write({ ...strict, 'reject.on.failure.in.body': 'false' }, ['a'])
   expect(done).toEqual([0])
 })
+
+test.each([
+  ["Confluent's", httpSink, JSON_BODY],
+  ["Aiven's", aivenHttpSink, {}],
+] as const)(
+  'with %s keys, a decimal needs a format, because Base64 lacks its scale',
+  async (_name, sink, more) => {
+    const price: Schema = { type: 'bytes', name: LOGICAL.decimal, parameters: { scale: '2' } }
+    const schema: Schema = { type: 'struct', fields: [{ name: 'price', schema: price }] }
+    await write(more, [{ price: '1.50' }], [], sink, schema)
+    expect(context.rejected.map(({ message }) => message)).toEqual([
+      expect.stringContaining('Set decimal.format=NUMERIC'),
+    ])
+    await write({ ...more, 'decimal.format': 'NUMERIC' }, [{ price: '1.50' }], [], sink, schema)
+    expect(bodies()).toEqual([expect.stringContaining('{"price":1.50}')])
+  },
+)

@@ -1,6 +1,6 @@
 import { type Entry, entryMaker } from '../../../../connect/connectors/s3/layout.ts'
 import { s3Sink } from '../../../../connect/connectors/s3/s3-sink.ts'
-import type { Schema, Value } from '../../../../connect/plugin/data.ts'
+import { LOGICAL, type Schema, type Value } from '../../../../connect/plugin/data.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
 import { sinkContext } from '../../support/contexts.ts'
 
@@ -85,4 +85,13 @@ test.each<[string, Properties, Value]>([
   ['no timestamp', by('Daily', { 'timestamp.extractor': 'Record' }), 1],
 ])('bad input is refused: %s', (message, more, value) => {
   expect(() => entryOf(more, value)).toThrow(message)
+})
+
+test('a decimal needs a format, because Base64 lacks its scale', () => {
+  const price: Schema = { type: 'bytes', name: LOGICAL.decimal, parameters: { scale: '2' } }
+  const schema: Schema = { type: 'struct', fields: [{ name: 'price', schema: price }] }
+  const lineOf = (more: Properties) => String(entryOf(more, { price: '1.50' }, schema).bytes)
+  expect(() => lineOf({})).toThrow('The field price is a decimal. Set json.decimal.format=NUMERIC')
+  expect(lineOf({ 'json.decimal.format': 'NUMERIC' })).toBe('{"price":1.50}\n')
+  expect(lineOf({ 'json.decimal.format': 'BASE64' })).toBe('{"price":"AJY="}\n')
 })
