@@ -17,11 +17,11 @@ import { ONE_ROW, type TableState, type TableStates } from './table-states.ts'
 import type { TableWatch } from './table-watch.ts'
 import type { Table } from './table.ts'
 
-const LOCK_MS = 200
+export const LOCK_MS = 200
 const MAX_CHUNK_CHARS = 4 * 2 ** 20
 const PAUSE_MS = 1000
 const PATIENCE_MS = 60_000
-const LOCK_TIMEOUT = '55P03'
+export const LOCK_TIMEOUT = '55P03'
 export const WRITERS = `
   SELECT virtualtransaction AS id, pid FROM pg_locks WHERE mode = 'RowExclusiveLock' AND granted
     AND database = (SELECT oid FROM pg_database WHERE datname = current_database()) AND $1 IN (relation, pg_partition_root(relation))`
@@ -144,7 +144,6 @@ export class IncrementalSnapshot {
     const table = fullName(scan.table)
     this.#chunk = undefined
     if (isSpoiled || states.get(table) !== reading.state) return []
-    const sent = states.sentRowsOf(table)
     if (end === undefined) {
       states.endReading(table)
       this.#context.log.info(`The incremental snapshot of ${table} is complete.`)
@@ -153,11 +152,7 @@ export class IncrementalSnapshot {
       Object.assign(reading, { state: states.get(table), movedMs: performance.now() })
     }
     const moment = { txId: null, lsn, boundary, timeUs: Date.now() * 1000 }
-    const isSent = (row: Row): boolean =>
-      sent.size > 0 && sent.get(scan.table.identityOf(row)!) === scan.table.hashOf(row)
-    return [...rows.values()]
-      .filter((row) => !isSent(row))
-      .map((row) => events.read(scan, row, moment, 'incremental'))
+    return [...rows.values()].map((row) => events.read(scan, row, moment, 'incremental'))
   }
 
   get #maxRows(): number {

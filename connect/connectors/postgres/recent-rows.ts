@@ -2,7 +2,7 @@
 import type { Row, RowChange } from './pgoutput.ts'
 import type { Table } from './table.ts'
 
-export type Version = Pick<Table, 'columns'>
+type Version = Pick<Table, 'columns'>
 
 const MAX_CHARS = 8 * 2 ** 20
 /** Postgres stores values out of line from about 2,000 bytes in a row. Their text may be shorter. */

@@ -76,8 +76,15 @@ export class Stream {
     this.#changes = new Changes(context, catalog, events)
     this.#unsent = new UnsentValues(session, live, catalog)
     this.#incremental = new IncrementalSnapshot(context, { ...parts, live, events })
-    const truncate = this.#deleteRows.bind(this)
-    this.#early = new EarlyRows(context, { session, states, unsent: this.#unsent, truncate })
+    this.#early = new EarlyRows(context, {
+      session,
+      states,
+      live,
+      unsent: this.#unsent,
+      complete: this.#complete.bind(this),
+      reportLeftOut: this.#reportLeftOut.bind(this),
+      truncate: this.#deleteRows.bind(this),
+    })
     this.#noteTruncations()
   }
 
@@ -139,14 +146,29 @@ export class Stream {
       .toArray()
   }
 
-  /** Call it before the stream gets further, so that these events come before the later ones of their tables. */
+  /** A snapshot that waits for its place is older than these events, so they come after it. */
   async *#earlyRows(): Batches {
-    const tables = this.#newTables
-    if (tables.length === 0) return
+    const { states } = this.#parts
+    for (const [table, { early, earlyEnd }] of states.open())
+      if (early === null && (earlyEnd ?? Infinity) <= this.#progress.boundary)
+        states.update(table, { earlyEnd: null })
+    // The last changes of a table that had the name come first too.
+    const tables = this.#newTables.filter((table) => {
+      const { stale, since } = states.get(fullName(table))!
+      return !stale || since <= this.#progress.boundary
+    })
+    if (tables.length === 0 || this.#snapshot) return
     for await (const records of this.#early.read(tables)) {
       for (const record of records) this.#items.push(this.#marked(record))
       yield this.#batch()
     }
+  }
+
+  /** Whether this transaction's changes of the table come with its early rows. */
+  #isEarly(oid: number): boolean {
+    const table = this.#tableWithState(oid)
+    const state = table && this.#parts.states.get(fullName(table))
+    return state !== undefined && (this.#commitLsn < (state.earlyEnd ?? 0) || state.early !== null)
   }
 
   async *#pass(messages: readonly Message[]): Batches {
@@ -165,15 +187,20 @@ export class Stream {
       }
       if (message.kind === 'BEGIN') [this.#commitLsn, this.#txId] = [message.commitLsn, message.txId]
       else if (message.kind === 'COMMIT') this.#rekeyed.clear()
-      else if (message.kind === 'RELATION') await this.#learn(message.relation)
-      else if ('oid' in message) {
+      else if (message.kind === 'RELATION') {
+        await this.#learn(message.relation)
+        // If the early rows cannot be read, the stream must not leave the table out.
+        yield* this.#earlyRows()
+      } else if ('oid' in message && this.#isEarly(message.oid)) {
+        progress.pass(message)
+        continue
+      } else if ('oid' in message) {
         const table = changes.tableOf(message.oid)
         if (table) this.#unsent.recall(message, table)
         if (table && !changes.skips(message.kind) && this.#unsent.areNeeded(message, table)) {
           // The values may be large, so the batch ends here.
           yield this.#batch()
-          const failure = await this.#unsent.complete(message.oid, table, this.#txId, messages.slice(index))
-          if (failure) this.#drifted('lacks', message.oid, failure)
+          await this.#complete(message.oid, table, this.#txId, messages.slice(index))
         }
         if (table && remembers) this.#unsent.remember(message, table)
         incremental.apply(message, table)
@@ -197,6 +224,11 @@ export class Stream {
       else if (message.kind === 'INSERT' && message.oid === this.#signalOid)
         await followSignal(message.after!, this.#context, this.#parts)
     }
+  }
+
+  async #complete(oid: number, table: Table, txId: number, messages: readonly Message[]): Promise<void> {
+    const failure = await this.#unsent.complete(oid, table, txId, messages)
+    if (failure) this.#drifted('lacks', oid, failure)
   }
 
   /** The table of a change whose large values the task could not read. */
@@ -259,7 +291,7 @@ export class Stream {
     if (oids.some((oid) => watch.listed(oid)?.isPartitioned)) await watch.look()
     this.#incremental.truncate(oids)
     if (settings[ON_DRIFT] !== 'repair' && properties['skipped.operations'] !== undefined) return
-    for (const oid of oids) {
+    for (const oid of oids.filter((one) => !this.#isEarly(one))) {
       const table = this.#tableWithState(oid)
       if (!table || settings[ON_DRIFT] !== 'reread') {
         this.#drifted('stale', oid, WAS_TRUNCATED)

@@ -48,8 +48,10 @@ export type TableState = {
   readonly partitions: number | null
   /** A TopicMark, as JSON. A TRUNCATE has deleted the rows of all records before it. */
   readonly swept: string | null
-  /** Set while a new table still needs the events of its early rows: how many of its first changes are done. */
+  /** Set while a new table still needs the events of its early rows: the number of the last change in the held WAL that is done. */
   readonly early: number | null
+  /** The stream leaves out the table's changes that commit before this place in the WAL. Null once it is there. */
+  readonly earlyEnd: number | null
 }
 
 /** Where the records begin whose rows copies may still have. */
@@ -61,6 +63,8 @@ export function markOf({ swept, topicId }: TableState): TopicMark {
 const EMPTIED = ' emptied'
 /** In place of a filter: the snapshot only brings a new column into the topic. */
 export const ONE_ROW = 'false /* one row */'
+/** In place of `earlyEnd`: the table's blocking snapshot has all earlier changes. */
+export const UNTIL_SNAPSHOT = Number.MAX_SAFE_INTEGER
 const WHOLE_TOPIC = { isWhole: true, topicId: null }
 const CONFIRMED = { stale: null, doubt: null, newColumn: null }
 const NOT_READING = { read: null, isRepeat: false, filter: null, after: null }
@@ -83,6 +87,7 @@ const BLANK: TableState = {
   partitions: null,
   swept: null,
   early: null,
+  earlyEnd: null,
 }
 
 export class TableStates {
@@ -99,12 +104,11 @@ export class TableStates {
   readonly #epoch: string
   readonly #states = new Map<string, TableState>()
   readonly #changed = new Set<string>()
-  /** The tables that are read or stale. The stream asks for them after each batch. */
+  /** The tables that are read, stale or new. The stream asks for them after each batch. */
   readonly #open = new Set<string>()
   /** The names that the columns of a table have had, by its oid. They outlast an epoch, so that hidden columns stay hidden. */
   readonly #columnNames = new Map<number, string>()
   readonly #changedNames = new Set<number>()
-  readonly #sentRows = new Map<string, Map<string, string>>()
 
   constructor(context: Context) {
     this.#context = context
@@ -152,7 +156,7 @@ export class TableStates {
     return [...this.#states]
   }
 
-  /** The tables that are read or stale. */
+  /** The tables that are read, stale or new. */
   open(): IteratorObject<readonly [table: string, state: TableState]> {
     return this.#open.values().map((table) => [table, this.#states.get(table)!] as const)
   }
@@ -164,20 +168,17 @@ export class TableStates {
       // The other modes do not watch the topic.
       ...(this.#context.settings[ON_DRIFT] !== 'repair' && { isWhole: false }),
     }
+    // The snapshot has ended, or the stream must keep the rows that it has read up to date.
+    if (state.earlyEnd === UNTIL_SNAPSHOT && (state.read !== 'blocking' || state.after)) state.earlyEnd = null
     this.#states.set(table, state)
     this.#changed.add(table)
-    if (state.oid !== 0 && (state.read ?? state.stale)) this.#open.add(table)
+    if (state.oid !== 0 && (state.read ?? state.stale ?? state.early ?? state.earlyEnd) !== null)
+      this.#open.add(table)
     else this.#open.delete(table)
-  }
-
-  /** Maps the key of each early row in the topic to the row's hash. The first snapshot skips these rows, unless the task has restarted. */
-  sentRowsOf(table: string): Map<string, string> {
-    return this.#sentRows.getOrInsert(table, new Map())
   }
 
   /** Starts the table's snapshot from its first row. It also covers the rows of a snapshot that is under way. */
   beginReading(table: string, kind: TableState['read'] = null, wanted: string | null = null): void {
-    this.#sentRows.delete(table)
     if (this.get(table)?.filter === ONE_ROW) this.update(table, NOT_READING)
     const { read, filter: former } = this.get(table) ?? BLANK
     const filter = read && former !== wanted ? former && wanted && `(${former}) OR (${wanted})` : wanted
@@ -198,7 +199,6 @@ export class TableStates {
   }
 
   endReading(table: string): void {
-    this.#sentRows.delete(table)
     this.update(table, { ...NOT_READING, ...(this.get(table)?.filter === ONE_ROW && { newColumn: null }) })
   }
 

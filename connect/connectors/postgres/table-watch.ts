@@ -145,6 +145,8 @@ export class TableWatch {
       shape: JSON.stringify(shapes.get(table)),
       lsn,
       since: lsn,
+      early: null,
+      earlyEnd: null,
     })
   }
 
@@ -344,7 +346,7 @@ export class TableWatch {
       const text = `${table} is gone, or is no longer captured. Its topic and its copies keep their rows until you remove them.`
       if (settings[ON_DRIFT] === 'repair') reportLoss(table, text)
       else log.warn(text)
-      states.update(table, { oid: 0, shape: '' })
+      states.update(table, { oid: 0, shape: '', early: null, earlyEnd: null })
     }
     this.#passOids(look)
     this.show()
@@ -354,9 +356,10 @@ export class TableWatch {
   #takeNew(listed: ListedTable, shape: Shape, look: Look): void {
     const table = fullName(listed)
     const [state, stale] = [this.#states.get(table), this.#whyTopicIsStale(listed, shape)]
+    const isYoung = listed.oid > this.#states.highestOid
+    const isKnown = (state && !isYoung) || this.#states.all().some(([, { oid }]) => oid === listed.oid)
     this.adopt(listed, look)
     if (stale) this.#drift.stale(table, stale, look.lsn)
-    const isYoung = listed.oid > this.#states.highestOid
     const hasOnlyEvents =
       look.publication.hasAll &&
       isYoung &&
@@ -365,7 +368,9 @@ export class TableWatch {
     const { settings } = this.#context
     // Its first rows are changes that the slot lacks only because the task has published the table late.
     const isLate = isYoung && !state && look.publication.isOwn && isKeptUp(look.publication, settings)
-    if (isLate && this.readsEarlyRows) this.#states.update(table, { early: 0 })
+    // Only the stream applies the publication's filters, and follows signals.
+    const needsStream = listed.hasColumnList || listed.published?.rowfilter || isSignalTable(settings, listed)
+    if (this.readsEarlyRows && !isKnown && !needsStream) this.#states.update(table, { early: 0 })
     if (isLate) this.#states.beginReading(table)
     else if (state || (!hasOnlyEvents && (isYoung || takesSnapshots(settings))))
       this.#readByItself(table, 'had rows before it was captured', look.lsn)

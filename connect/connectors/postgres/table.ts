@@ -1,5 +1,4 @@
 /** One version of a captured table: its topic, its schemas, and how its rows become keys and values. */
-import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 
 import { withConfidential } from '../../plugin/confidential.ts'
@@ -153,17 +152,9 @@ export class Table {
     return this.#keys.length > 0
   }
 
-  /** Equal for rows whose events have the same values. */
-  hashOf(row: Row): string {
-    const cells = this.#values.map(({ name, at }) => [name, ...(row[at] === undefined ? [] : [row[at]])])
-    return hash('sha256', JSON.stringify(cells), 'base64')
-  }
-
-  /** Equal for equal keys, or without a key for equal rows. Undefined if the row lacks a part of its key. */
-  identityOf(row: Row): string | undefined {
-    if (this.#keys.length === 0) return hash('sha256', JSON.stringify(row), 'base64')
-    const texts = this.#keys.map(({ at }) => row[at])
-    return texts.includes(undefined) ? undefined : JSON.stringify(texts)
+  /** The indexes of the key's columns, or without a key of all that events have. */
+  get identityColumns(): number[] {
+    return (this.hasKey ? this.#keys : this.#values).map(({ at }) => at)
   }
 
   valueOf(row: Row): Fields {

@@ -2,15 +2,37 @@
 import { randomBytes } from 'node:crypto'
 
 import { statusMessage } from './pgoutput.ts'
+import { lsnText } from './progress.ts'
 import { Session, TICK_MS } from './session.ts'
 import type { Context } from './settings.ts'
 
-export interface Line {
+interface Line {
   /** Where the record of a change begins, and where that of a COMMIT ends. */
   readonly lsn: number
   /** Empty for a keepalive. */
   readonly text: string
 }
+
+interface Place extends Pick<Line, 'lsn'> {
+  readonly txId: number
+  /** Counts the changes of all tables, up to and with this entry. */
+  readonly number: number
+}
+
+export interface Commit extends Place {
+  readonly kind: 'COMMIT'
+  readonly timeUs: number
+}
+
+export interface TableEntry extends Place {
+  readonly kind: 'ROW' | 'TRUNCATE'
+  /** Only a TRUNCATE has several tables. */
+  readonly names: readonly string[]
+  /** What follows the names. */
+  readonly text: string
+}
+
+export type Entry = (Place & { readonly kind: 'BEGIN' }) | Commit | TableEntry
 
 export interface Cell {
   readonly type: string
@@ -39,8 +61,29 @@ const WORDS: ReadonlyMap<string, Cell['text']> = new Map([
   ['false', 'f'],
 ])
 
-/** Yields all transactions up to `end`. They come from a temporary copy of the slot, which ends with its connection. */
-export async function* linesUpTo(context: Context, end: number): AsyncGenerator<Line> {
+/** Yields the transactions that commit from `start` on, at least up to `end`. */
+export async function* entriesOf(context: Context, start: number, end: number): AsyncGenerator<Entry> {
+  let [txId, number] = [0, 0]
+  for await (const { lsn, text } of linesOf(context, start, end)) {
+    const [head, list = ''] = TABLES.exec(text) ?? []
+    if (head) {
+      const kind = text.startsWith('TRUNCATE', head.length) ? 'TRUNCATE' : 'ROW'
+      yield {
+        kind,
+        lsn,
+        txId,
+        number: (number += 1),
+        names: list.match(TABLE)!,
+        text: text.slice(head.length),
+      }
+    } else if (text.startsWith('BEGIN '))
+      yield { kind: 'BEGIN', lsn, txId: (txId = Number(text.slice(6))), number }
+    else if (text.startsWith('COMMIT ')) yield { kind: 'COMMIT', lsn, txId, number, timeUs: timeUsOf(text) }
+  }
+}
+
+/** They come from a temporary copy of the slot, which ends with its connection. */
+async function* linesOf(context: Context, start: number, end: number): AsyncGenerator<Line> {
   using session = await Session.open(context, 'replication')
   const copy = `brokerkit_early_${randomBytes(8).toString('hex')}`
   await session.query(
@@ -48,8 +91,8 @@ export async function* linesUpTo(context: Context, end: number): AsyncGenerator<
   )
   const reports = setInterval(() => session.send(statusMessage(0, 0, !session.isPaused)), TICK_MS)
   try {
-    const start = `START_REPLICATION SLOT ${copy} LOGICAL 0/0 ("include-timestamp" 'on')`
-    for await (const lines of session.copy(start, lineOf))
+    const sql = `START_REPLICATION SLOT ${copy} LOGICAL ${lsnText(start)} ("include-timestamp" 'on')`
+    for await (const lines of session.copy(sql, lineOf))
       for (const line of lines) {
         yield line
         if (line.lsn >= end && (line.text === '' || line.text.startsWith('COMMIT '))) return
@@ -64,10 +107,10 @@ function lineOf(frame: Buffer): Line {
   return { lsn: Number(frame.readBigUInt64BE(1)), text: isKeepalive ? '' : frame.toString('utf8', 25) }
 }
 
-/** The tables that a line begins with, and what follows them. Only a TRUNCATE has several. */
-export function tablesOf(text: string): [names: string[], rest: string] {
-  const [head = '', list = ''] = TABLES.exec(text) ?? []
-  return [list.match(TABLE) ?? [], text.slice(head.length)]
+/** Takes a line such as `COMMIT 731 (at 2026-03-01 10:20:00.5+00)`. The session's zone is UTC. */
+function timeUsOf(commit: string): number {
+  const [, day, time, fraction = ''] = /at (\S+) ([\d:]+)\.?(\d*)/.exec(commit)!
+  return Date.parse(`${day}T${time}Z`) * 1000 + Number(fraction.padEnd(6, '0'))
 }
 
 /** Takes what follows the table's name, such as `UPDATE: old-key: id[integer]:1 new-tuple: id[integer]:2 name[text]:'Ann'`. */

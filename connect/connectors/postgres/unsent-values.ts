@@ -10,7 +10,7 @@ import type { Catalog } from './catalog.ts'
 import type { LiveTables } from './live-tables.ts'
 import { sqlName } from './names.ts'
 import { type Message, newRowOf, type Row, type RowChange } from './pgoutput.ts'
-import { RecentRows, type Version } from './recent-rows.ts'
+import { RecentRows } from './recent-rows.ts'
 import type { Session } from './session.ts'
 import { ON_DRIFT } from './settings.ts'
 import { fromOf, rowsOf } from './table-scan.ts'
@@ -39,7 +39,7 @@ export class UnsentValues {
   }
 
   /** Call it for each change in turn. What the row's last change had wins over what `complete` has read ahead. */
-  recall(change: RowChange, table: Version): void {
+  recall(change: RowChange, table: Table): void {
     const [former, sent] = [this.#recent.take(change, table), this.#tried.get(change) ?? change.after]
     if (!former || !sent?.includes(undefined)) return
     const isRecalled = (at: number): boolean =>
@@ -51,7 +51,7 @@ export class UnsentValues {
     )
   }
 
-  remember(change: RowChange, table: Version): void {
+  remember(change: RowChange, table: Table): void {
     const [row, inexact] = [newRowOf(change), this.inexactOf(change)]
     if (!row) return
     const exact =

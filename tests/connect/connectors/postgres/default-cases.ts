@@ -2,11 +2,14 @@
 import type { Client } from 'pg'
 
 import { INEXACT } from '../../../../common/change-headers.ts'
-import type { Fields, Position } from '../../../../connect/plugin/data.ts'
+import type { Fields, Position, SourceRecord } from '../../../../connect/plugin/data.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
 import type { PostgresServer } from '../../../support/postgres.ts'
+import { randomFrom } from '../../../support/seeded-random.ts'
+import { isSoak, SEED } from '../../../support/soak.ts'
 import { waitUntil } from '../../../support/wait-until.ts'
 import { connectorOf } from './scenario.ts'
+import { TableHistory, Writer } from './table-history.ts'
 import { Task } from './task.ts'
 
 const [X, Y] = ['x'.repeat(3000), 'y'.repeat(3000)]
@@ -18,6 +21,15 @@ const marksOf = ({ records }: Task): unknown[] =>
   records.map(({ headers }) => headers?.find(({ key }) => key === INEXACT)?.value)
 /** More changes than one batch has. */
 const FILLER = 'INSERT INTO other SELECT generate_series(1, 3000)'
+const KEYED = 'CREATE TABLE u (id int PRIMARY KEY, n int)'
+const KEYLESS = 'CREATE TABLE u (id int, n int); ALTER TABLE u REPLICA IDENTITY FULL'
+const PARTED = `${KEYED} PARTITION BY HASH (id); CREATE TABLE u0 PARTITION OF u FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+  CREATE TABLE u1 PARTITION OF u FOR VALUES WITH (MODULUS 2, REMAINDER 1)`
+const TAKE_SLOTS = `SELECT pg_create_physical_replication_slot('taken' || n, false, true)
+  FROM generate_series(1, current_setting('max_replication_slots')::int - (SELECT count(*) FROM pg_replication_slots)) n`
+const ONLY_U = { 'table.include.list': 'public.t,public.u', 'publish.via.partition.root': 'true' }
+const eventsOfU = ({ events, records }: Task): string[] =>
+  events.filter((_, at) => records[at]!.topic.endsWith('.u'))
 
 export function defaultCases(serverOf: () => PostgresServer): void {
   describe('by default', () => {
@@ -47,6 +59,21 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       (
         await db.query<{ it: string }>('SELECT tablename AS it FROM pg_publication_tables ORDER BY 1')
       ).rows.map(({ it }) => it)
+
+    /** Reads until the task has all that is committed, and owes the table u nothing. */
+    const caughtUp = async (task: Task): Promise<string[]> => {
+      await task.until(() => hasRead(task, 'public.u'))
+      await pass(task)
+      await task.until(() => hasRead(task, 'public.u'))
+      return eventsOfU(task)
+    }
+    /** Reads until the stream has passed all that is committed. */
+    const pass = async (task: Task): Promise<void> => {
+      const { rows } = await db.query<{ n: number }>('UPDATE t SET n = n + 1 RETURNING n')
+      const isMark = ({ topic, value }: SourceRecord): boolean =>
+        topic.endsWith('.t') && ((value as Fields)['after'] as Fields)['n'] === rows[0]!.n
+      await task.until(() => task.records.findLast(isMark))
+    }
 
     beforeEach(async () => {
       name = `plain${(count += 1)}`
@@ -343,7 +370,7 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       const task = await after('CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (2)', {
         'snapshot.mode': mode,
       })
-      expect([await task.take(1), flagsOf(task)]).toEqual([['r 2'], ''])
+      expect([await task.take(1), flagsOf(task)]).toEqual([['c 2'], ''])
     })
 
     test('each row of a new table has an event, whoever publishes it', async () => {
@@ -353,28 +380,184 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       await db.query(`CREATE TABLE late (id int PRIMARY KEY); ${rows('late')};
         CREATE TABLE early (id int PRIMARY KEY); ALTER PUBLICATION ${name} ADD TABLE early; ${rows('early')}`)
       const task = start({}, stored)
-      await task.take(9)
+      await task.take(8)
       const eventsOf = (table: string): string[] =>
         task.events.filter((_, at) => task.records[at]!.topic.endsWith(table))
       expect([eventsOf('late'), eventsOf('early')]).toEqual([
-        ['c 7', 'd 7', 'tombstone', 'r 8'],
-        ['c 7', 'c 8', 'd 7', 'tombstone', 'r 8'],
+        ['c 7', 'c 8', 'd 7', 'tombstone'],
+        ['c 7', 'c 8', 'd 7', 'tombstone'],
       ])
     })
 
-    test('an early row has its insert, even if it is deleted just before the snapshot reads it', async () => {
-      const stored = await stop(await start().streaming())
-      await db.query('CREATE TABLE u (id int PRIMARY KEY, ok bool, at timestamptz)')
-      await db.query('INSERT INTO u SELECT n, true, now() FROM generate_series(1, 4) n')
-      await db.query('UPDATE u SET ok = false WHERE id = 2')
-      const task = start({ 'incremental.snapshot.chunk.size': '1' }, stored)
+    test.each(Array.from({ length: isSoak ? 36 : 6 }, (_, at) => SEED + at))(
+      'a new table has exactly the events of its history, with seed %i',
+      async (seed) => {
+        const create = [KEYED, KEYLESS, PARTED][seed % 3]!
+        const history = new TableHistory(randomFrom(seed), create !== KEYLESS)
+        const sessions = [await serverOf().connect(name), await serverOf().connect(name)]
+        const [quick, slow] = sessions.map((session) => new Writer(session, history)) as [Writer, Writer]
+        const seen: string[] = []
+        let task = start(ONLY_U, await stop(await start(ONLY_U).streaming()))
+        try {
+          if (seed % 2)
+            await db.query(`${create}; INSERT INTO u VALUES (-1), (-2); DELETE FROM u WHERE id = -1`)
+          await quick.begin(seed % 2 ? `DROP TABLE u; ${create}` : `SAVEPOINT own; ${create}; RELEASE own`)
+          await quick.write(300)
+          await quick.commit()
+          for (let step = 0; step < 12; step += 1) {
+            await slow.write(1 + history.below(3))
+            await quick.write(1 + history.below(30))
+            await quick.commit()
+            if (history.below(3) === 0) await slow.commit()
+            const kind = history.below(3)
+            if (kind === 0) continue
+            // One batch, which may end among the early events.
+            const { position } = task
+            await (kind === 1 ? pass(task) : task.until(() => task.position !== position))
+            if (kind === 1) continue
+            seen.push(...eventsOfU(task))
+            task = start(ONLY_U, await stop(task))
+          }
+          await slow.commit()
+          expect([[...seen, ...(await caughtUp(task))], flagsOf(task)]).toEqual([history.events, ''])
+        } finally {
+          for (const session of sessions) await session.end()
+        }
+      },
+      60_000,
+    )
+
+    test('each of very many early rows has its insert', async () => {
+      const task = await after(`${KEYED}; COMMIT; INSERT INTO u SELECT generate_series(1, 100100)`)
+      await task.until(() => task.records.length > 0)
+      await db.query('DELETE FROM u WHERE id = 100100')
+      const events = await caughtUp(task)
+      expect([events.length, events.slice(-3)]).toEqual([
+        100_102,
+        ['c 100100,null', 'd 100100,null', 'tombstone'],
+      ])
+      const times = task.records.slice(0, 100_100).map(({ value }) => Object(value).source.ts_ms as number)
+      expect([...new Set(times)]).toEqual([expect.closeTo(Date.now(), -6)])
+    }, 120_000)
+
+    test.each([
+      [
+        'was renamed with rows',
+        `${KEYED.replace(' u ', ' next ')}; INSERT INTO next VALUES (1); COMMIT; ALTER TABLE next RENAME TO u`,
+        'c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
+      ],
+      [
+        'was renamed with rows under a savepoint',
+        `${KEYED}; INSERT INTO u VALUES (2); COMMIT; CREATE TABLE next (LIKE u INCLUDING ALL); INSERT INTO next VALUES (1); COMMIT;
+        BEGIN; SAVEPOINT s; DROP TABLE u; ALTER TABLE next RENAME TO u`,
+        'c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
+      ],
+      [
+        'is older than the slot, and was renamed',
+        'ALTER TABLE old RENAME TO u; INSERT INTO u VALUES (1)',
+        'c 1,null|c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
+      ],
+      [
+        'has replaced another one within a transaction',
+        `${KEYED}; INSERT INTO u VALUES (2); DROP TABLE u; ${KEYED}; INSERT INTO u VALUES (1)`,
+        'c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
+      ],
+      [
+        'has got another owner',
+        `${KEYED}; COMMIT; INSERT INTO u VALUES (1); COMMIT; CREATE ROLE heir; ALTER TABLE u OWNER TO heir`,
+        'c 1,null|c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
+      ],
+      [
+        'has got other values by a migration',
+        `${KEYED}; INSERT INTO u VALUES (1, 1); ALTER TABLE u ALTER n TYPE int USING 2`,
+        'c 1,1|c 8,null|c 9,null|d 9,null|r 1,2|r 8,null',
+      ],
+      [
+        'has got other keys by a migration',
+        `${KEYED}; COMMIT; INSERT INTO u VALUES (2); COMMIT; ALTER TABLE u ALTER id TYPE int USING 1`,
+        'c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
+      ],
+      [
+        'has got its key after a delete',
+        `CREATE TABLE u (id int, n int); COMMIT; INSERT INTO u VALUES (1), (2); DELETE FROM u WHERE id = 2; COMMIT; ALTER TABLE u ADD PRIMARY KEY (id)`,
+        'c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
+      ],
+      [
+        'has an enum that was created with it',
+        `CREATE TYPE e AS ENUM ('a'); CREATE TABLE u (id int PRIMARY KEY, n e); INSERT INTO u VALUES (1, 'a')`,
+        'c 1,a|c 8,null|c 9,null|d 9,null',
+      ],
+      [
+        'has an enum whose value was renamed',
+        `CREATE TYPE e AS ENUM ('a'); CREATE TABLE u (id int PRIMARY KEY, n e); INSERT INTO u VALUES (1, 'a'); ALTER TYPE e RENAME VALUE 'a' TO 'b'`,
+        'c 1,a|c 8,null|c 9,null|d 9,null|r 1,b|r 8,null',
+      ],
+      [
+        'has got a filled partition',
+        `${KEYED} PARTITION BY LIST (id); ALTER TABLE u ATTACH PARTITION filled DEFAULT`,
+        'c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
+      ],
+      [
+        'has no key, and equal rows',
+        `${KEYLESS}; TRUNCATE u; INSERT INTO u VALUES (1), (1)`,
+        'c 1,null|c 1,null|c 8,null|c 9,null|d 9,null',
+      ],
+      [
+        'has no key, and was renamed with rows',
+        `${KEYLESS.replaceAll(' u ', ' next ')}; INSERT INTO next VALUES (1); COMMIT; ALTER TABLE next RENAME TO u`,
+        'r 1,null|r 8,null',
+      ],
+    ])('the events of a new table give its rows, if it %s', async (_, sql, expected) => {
+      await db.query(
+        'CREATE TABLE old (id int PRIMARY KEY, n int); CREATE TABLE filled (LIKE old INCLUDING ALL); INSERT INTO filled VALUES (1)',
+      )
+      const task = await after(
+        `${sql}; COMMIT; INSERT INTO u VALUES (8), (9); DELETE FROM u WHERE id = 9`,
+        ONLY_U,
+      )
+      const events = (await caughtUp(task)).filter((event) => event !== 'tombstone')
+      expect([events.join('|'), flagsOf(task)]).toEqual([expected, ''])
+    })
+
+    test('a row of a new table without a key comes once, if it is written just before the snapshot', async () => {
+      const task = await after(
+        `${KEYLESS.replaceAll(' u ', ' next ')}; INSERT INTO next VALUES (1); COMMIT; ALTER TABLE next RENAME TO u`,
+      )
+      await task.until(() => task.positions.some(({ partition }) => partition['table'] === 'public.u'))
+      await db.query('INSERT INTO u VALUES (2)')
+      await caughtUp(task)
+      await db.query('INSERT INTO u VALUES (3)')
+      expect((await caughtUp(task)).map((event) => event.slice(2))).toEqual(['1,null', '2,null', '3,null'])
+    })
+
+    test('the early rows of a table come after the last changes of the one that it has replaced', async () => {
+      await db.query(`${KEYED}; INSERT INTO u VALUES (1, 1)`)
+      const task = await after(
+        `DELETE FROM u; COMMIT; DROP TABLE u; ${KEYED}; INSERT INTO u VALUES (1, 2), (2, 2); DELETE FROM u WHERE id = 2`,
+      )
       await task.take(1)
-      await db.query('DELETE FROM u WHERE id = 4')
-      await task.until(() => hasRead(task, 'public.u'))
-      await db.query('INSERT INTO t VALUES (2, 2)')
-      await task.until(() => task.events.includes('c 2,2'))
-      const events = task.events.map((event) => event.split(',')[0])
-      expect(events.join()).toBe('c 1,c 2,c 3,c 4,u 2,d 4,tombstone,c 2')
+      expect((await caughtUp(task)).join('|')).toBe('d 1,null|tombstone|c 1,2|c 2,2|d 2,null|tombstone')
+    })
+
+    test('early rows wait for a free slot once some have their events', async () => {
+      const first = await after(`${KEYED}; INSERT INTO u SELECT generate_series(1, 150); DELETE FROM u`)
+      await first.take(1)
+      const stored = await stop(first)
+      const other = await serverOf().connect(name)
+      const copies = `SELECT FROM pg_replication_slots WHERE temporary`
+      await waitUntil(async () => (await db.query(copies)).rowCount === 0, 'the copy of the slot is gone')
+      await other.query(TAKE_SLOTS)
+      const second = start({}, stored)
+      await pass(second).finally(() => other.end())
+      expect([eventsOfU(second), flagsOf(second)]).toEqual([[], expect.stringContaining('one free slot')])
+      expect([first.events.length + (await caughtUp(second)).length, flagsOf(second)]).toEqual([450, ''])
+    })
+
+    test('an early update has its large value, also if the task no longer remembers the row', async () => {
+      const task =
+        await after(`CREATE TABLE u (id int PRIMARY KEY, n int, body text); ALTER TABLE u ALTER body SET STORAGE EXTERNAL;
+        INSERT INTO u SELECT generate_series(1, 3000), 0, '${X}'; UPDATE u SET n = 1 WHERE id = 1`)
+      expect(shortOf(await caughtUp(task)).slice(2999)).toEqual(['c 3000,0,X', 'u 1,1,X'])
     })
 
     test('a new table gets no rows of a former table with its name', async () => {
@@ -387,8 +570,7 @@ export function defaultCases(serverOf: () => PostgresServer): void {
         await db.query(`INSERT INTO u VALUES (${id})`)
       }
       const task = start({}, stored)
-      await task.until(() => task.events.includes('r 9'))
-      expect(task.events).toEqual(['c 8', 'r 9'])
+      expect(await caughtUp(task)).toEqual(['c 8', 'r 8', 'r 9'])
     })
 
     test('the early rows of a new table have the events that the slot sends for later ones', async () => {
@@ -426,13 +608,13 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       const second = start({}, await stop(first))
       await second.take(1)
       const third = start({}, await stop(second))
-      await third.until(() => third.events.includes('r 151'))
+      await third.until(() => hasRead(third, 'public.u'))
       const ids = Array.from({ length: 150 }, (_, at) => at + 1)
       expect(second.events.length).toBeLessThan(450)
       expect([...second.events, ...third.events]).toEqual([
         ...ids.map((id) => `c ${id}`),
+        'c 151',
         ...ids.flatMap((id) => [`d ${id}`, 'tombstone']),
-        'r 151',
       ])
     })
 
@@ -440,10 +622,12 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       const task = await start().streaming()
       await db.query(`CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (1), (2); DELETE FROM u WHERE id = 1;
         ALTER TABLE u ADD n int; INSERT INTO u VALUES (1, 9)`)
-      expect((await task.take(6)).slice(1)).toEqual([
+      expect((await task.take(8)).slice(1)).toEqual([
         'c 1,null',
+        'c 2,null',
         'd 1,null',
         'tombstone',
+        'c 1,9',
         'r 1,9',
         'r 2,null',
       ])
@@ -461,19 +645,19 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       ['is repaired', 'CREATE TABLE u (id int PRIMARY KEY)', { 'drift.handling.mode': 'repair' }],
     ])('an early row has its events if its table %s', async (_, sql, more) => {
       const task = await after(`${sql}; INSERT INTO u VALUES (7), (8); DELETE FROM u WHERE id = 7`, more)
-      await task.until(() => task.events.includes('r 8'))
-      expect(task.events).toEqual(['c 7', 'd 7', 'tombstone', 'r 8'])
+      expect(await caughtUp(task)).toEqual(['c 7', 'c 8', 'd 7', 'tombstone'])
     })
 
     test('an early row has its large value in each event, and its events under a former key', async () => {
       const task =
         await after(`CREATE TABLE u (id int PRIMARY KEY, n int, body text); ALTER TABLE u ALTER body SET STORAGE EXTERNAL;
         INSERT INTO u VALUES (1, 0, '${X}'); UPDATE u SET n = 1; UPDATE u SET id = 2; DELETE FROM u; INSERT INTO u VALUES (8)`)
-      await task.until(() => task.events.includes('r 8,null,null'))
+      await task.until(() => task.events.includes('c 8,null,null'))
       expect(shortOf(task.events).filter((event) => /^[cu]/.test(event))).toEqual([
         'c 1,0,X',
         'u 1,1,X',
         'c 2,1,X',
+        'c 8,null,null',
       ])
     })
 
@@ -498,10 +682,8 @@ export function defaultCases(serverOf: () => PostgresServer): void {
         const next = await stop(first)
         await writer.query('COMMIT')
         const second = start({}, next)
-        await second.until(() => second.events.includes('r 6'))
-        expect(second.events.filter((event) => event !== 'tombstone').join()).toBe(
-          'c 5,c 6,d 5,d 6,c 7,c 8,d 7,r 6',
-        )
+        const events = [...eventsOfU(first), ...(await caughtUp(second))]
+        expect(events.filter((event) => event !== 'tombstone').join()).toBe('c 5,c 6,d 5,d 6,c 6,c 7,c 8,d 7')
       } finally {
         await writer.end()
       }
@@ -509,9 +691,7 @@ export function defaultCases(serverOf: () => PostgresServer): void {
 
     test('without a free slot, a new table still gets its snapshot, and the task says what it lacks', async () => {
       const stored = await stop(await start().streaming())
-      await db.query(`CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (1);
-        SELECT pg_create_physical_replication_slot('taken' || n, false, true)
-        FROM generate_series(1, current_setting('max_replication_slots')::int - (SELECT count(*) FROM pg_replication_slots)) n`)
+      await db.query(`CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (1); ${TAKE_SLOTS}`)
       const task = start({}, stored)
       expect([await task.take(1), flagsOf(task)]).toEqual([['r 1'], expect.stringContaining('one free slot')])
     })
@@ -545,5 +725,7 @@ export function defaultCases(serverOf: () => PostgresServer): void {
 }
 
 function hasRead({ positions }: Task, table: string): boolean {
-  return positions.some(({ partition, offset }) => partition['table'] === table && !offset['read'])
+  return positions.some(
+    ({ partition, offset }) => partition['table'] === table && !offset['read'] && offset['early'] === null,
+  )
 }

@@ -79,6 +79,42 @@ await describeWith(postgres, 'change capture without options', (programs) => {
     expect((await cleanupOf(scene.cluster, [TOPIC])).get(TOPIC)?.isCompacted).toBe(false)
   }, 400_000)
 
+  test('each early change of a new table without a key comes once, also if the worker is killed among them', async () => {
+    const server = scene.keep(await startPostgres(programs))
+    await server.query('CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)')
+    const seen: string[] = []
+    const stop = readTopics(scene.bootstrap, /jobs\.public\.u/, ({ value }) => {
+      if (value) seen.push(/"id":(\d+)\}.*"op":"(.)"/.exec(value)!.slice(1).join())
+    })
+    scene.keep({ stop })
+    const quick = { 'session.timeout.ms': '3000', 'scheduled.rebalance.max.delay.ms': '0' }
+    const first = await scene.process('distributed', quick)
+    await first.rest.put(
+      'jobs',
+      connectorOf(server, 'jobs', {
+        'value.converter': 'JsonConverter',
+        'value.converter.schemas.enable': 'false',
+      }),
+    )
+    await scene.values('jobs.public.t', 1)
+    const ids = Array.from({ length: 30_000 }, (_, at) => at + 1)
+    await server.query(`CREATE TABLE u (id int); ALTER TABLE u REPLICA IDENTITY FULL;
+      INSERT INTO u SELECT generate_series(1, ${ids.length}); DELETE FROM u WHERE id = 1`)
+    await waitUntil(() => seen.length > 0, 'the first events are there', PATIENCE_MS)
+    await first.stop('SIGKILL')
+    await server.query('DELETE FROM u WHERE id = 2')
+    expect(seen.length).toBeLessThan(ids.length)
+    await scene.process('distributed', quick)
+    await waitUntil(() => seen.includes('2,d'), 'the early events are there', PATIENCE_MS)
+    await server.query('DELETE FROM u WHERE id = 3')
+    await waitUntil(() => seen.includes('3,d'), 'the stream continues', PATIENCE_MS)
+    const expected = [...ids.map((id) => `${id},c`), '1,d', '2,d', '3,d']
+    expect([seen.length, seen.findIndex((event, at) => event !== expected[at])]).toEqual([
+      expected.length,
+      -1,
+    ])
+  }, 400_000)
+
   test('a connector of the last release continues with its slot, its publication and the schemas of its topic', async () => {
     const server = scene.keep(await startPostgres(programs))
     await server.query(`CREATE TABLE t (id int PRIMARY KEY, n int DEFAULT 1, i interval, z timetz, b varbit, d numeric, body text);

@@ -76,10 +76,10 @@ export function driftCases(serverOf: () => PostgresServer): void {
         'CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (2); CREATE TABLE keyless (n int)',
       )
       await db.query('BEGIN; INSERT INTO u VALUES (3)')
-      const reading = task.until(() => task.events.includes('r 2'))
+      const reading = task.until(() => task.events.includes('c 3'))
       await waitUntil(() => task.context.lines.join().includes('reads public.u'), 'the table is noticed')
       await db.query('COMMIT; UPDATE keyless SET n = 1')
-      expect((await reading).events).toContain('c 3')
+      expect((await reading).events).toEqual(['r 1,5', 'c 2', 'c 3'])
       expect(flagsOf(task)).toMatch(/no changes of public.keyless.*REPLICA IDENTITY FULL/)
     })
 

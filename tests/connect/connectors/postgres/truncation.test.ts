@@ -206,9 +206,9 @@ await describeWith(postgres, 'a TRUNCATE', (programs) => {
   }
 
   test.each([
-    ['', 'TRUNCATE t', 'c1,c2,d1,d2,r3'],
-    ['PARTITION BY LIST (id)', 'TRUNCATE t', 'c1,c2,d1,d2,r3'],
-    ['PARTITION BY LIST (id)', 'TRUNCATE t1', 'c1,d1,r2,r3'],
+    ['', 'TRUNCATE t', 'c1,c2,d1,d2,c3'],
+    ['PARTITION BY LIST (id)', 'TRUNCATE t', 'c1,c2,d1,d2,c3'],
+    ['PARTITION BY LIST (id)', 'TRUNCATE t1', 'c1,c2,d1,d2,c3,r2,r3'],
   ])(
     'of a new table %s leaves its early rows their events: %s',
     async (partitioning, sql, events) => {
@@ -221,7 +221,11 @@ await describeWith(postgres, 'a TRUNCATE', (programs) => {
           .flatMap((value) => JSON.parse(value)?.payload ?? [])
           .map(({ op, before, after }) => op + (after ?? before).id)
           .join()
-      await waitUntil(async () => (await seen()).endsWith('r3'), 'the snapshot is complete', PATIENCE_MS)
+      await waitUntil(
+        async () => (await seen()).endsWith(events.slice(-2)),
+        'the last event is there',
+        PATIENCE_MS,
+      )
       expect([await seen(), await status()]).toEqual([events, expect.not.stringMatching(/warnings|trace/)])
     },
     120_000,
@@ -388,7 +392,7 @@ await describeWith(postgres, 'a TRUNCATE', (programs) => {
     await rest.call('DELETE', `/connectors/${sink}`)
   }, 120_000)
 
-  test('of a new table without a key stops a sink before the rows of its snapshot', async () => {
+  test('of a new table without a key stops a sink before the later rows', async () => {
     const sink = `copy-${name}`
     await withNewTable(`CREATE SCHEMA copy; CREATE TABLE t (id int); ALTER TABLE t REPLICA IDENTITY FULL;
       TRUNCATE t; INSERT INTO t VALUES (1), (2); TRUNCATE t; INSERT INTO t VALUES (3)`)
