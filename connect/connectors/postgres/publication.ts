@@ -154,7 +154,7 @@ export function howToPublish(
   const forCopies =
     table.hasKey || settings[ON_DRIFT] === 'repair'
       ? ''
-      : ' If a sink keeps a copy of it, first give it a primary key, or that sink stops.'
+      : ` If a sink keeps a copy of it, ${table.hasIdentity ? 'first give it a primary key' : 'write ADD PRIMARY KEY (…) in place of REPLICA IDENTITY FULL'}, or that sink stops.`
   return `Postgres sends no changes of ${fullName(table)}.${caution}${forCopies} Leave the table out of the lists, or ${advice}`
 }
 

@@ -66,7 +66,9 @@ function keyEntries(
       { name: names[2] ?? '__connect_offset', value: origin.offset, schema: { type: 'int64' } },
     ]
   if (mode === 'record_key' && key === null)
-    throw new BadRecord('The record has no key, and pk.mode is record_key.')
+    throw new BadRecord(
+      'The record has no key, and pk.mode is record_key. Take its topic out of this sink. Or, for a captured table, give the table a primary key and ask the source for a snapshot of it. To pass the older records, then set errors.tolerance=all until the sink has no lag. That also skips any other bad record.',
+    )
   const fields = mode === 'record_value' ? ofValue : fieldsOf(key, keySchema, settings)
   if (fields === undefined) {
     if (names.length === 1) return [{ name: names[0]!, value: key, schema: keySchema }]

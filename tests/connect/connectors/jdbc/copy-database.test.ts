@@ -141,4 +141,60 @@ await describeWith(postgres, 'a copy of a database', (programs) => {
     },
     120_000,
   )
+
+  test('gets tables without a key after the advice of the source and of the sink', async () => {
+    const server = scene.keep(await startPostgres(programs))
+    await server.query(`CREATE SCHEMA copy; CREATE TABLE bare AS SELECT 1 AS id;
+      CREATE TABLE whole AS SELECT generate_series(1, 2) AS id; ALTER TABLE whole REPLICA IDENTITY FULL`)
+    const { rest } = await scene.worker('standalone', CONVERTERS)
+    const ofSource = { 'schema.include.list': 'public', 'table.poll.interval.ms': '100' }
+    await rest.put('logs', connectorOf(server, 'logs', ofSource))
+    await scene.values('logs.public.whole', 2)
+    await server.query('DELETE FROM whole WHERE id = 1; INSERT INTO whole VALUES (3)')
+    const sink = {
+      ...RECIPE,
+      'connection.url': `jdbc:postgresql://${server.host}:${server.port}/${server.database}?currentSchema=copy`,
+      'connection.user': server.user,
+      'connection.password': server.password,
+      'topics.regex': 'logs[.]public[.].*',
+      'transforms.table.regex': 'logs[.]public[.](.*)',
+    }
+    const copyHas = (table: string, ids: string): Promise<void> =>
+      waitUntil(
+        async () => {
+          const rows = await server.query(`SELECT id FROM copy.${table} ORDER BY id`).catch(() => [])
+          return rows.map(({ id }) => id).join() === ids
+        },
+        `the copy of ${table} has the rows ${ids}`,
+        60_000,
+      )
+    await rest.put('copy', sink)
+
+    const { trace } = (await rest.until('copy', 'FAILED'))[0]!
+    const [, key, value] = /a primary key.* a snapshot.* set (\S+)=(\w+) until/.exec(trace!)!
+    await server.query('ALTER TABLE whole ADD PRIMARY KEY (id); ALTER TABLE bare ADD PRIMARY KEY (id)')
+    await rest.call('POST', '/connectors/logs/snapshot?table=public.whole&table=public.bare')
+    await rest.put('copy', { ...sink, [key!]: value! })
+    await copyHas('whole', '2,3')
+    await copyHas('bare', '1')
+    await rest.put('copy', sink)
+
+    await server.query('CREATE TABLE later AS SELECT 1 AS id')
+    const status = async (): Promise<string> => JSON.stringify(await rest.tasks('logs'))
+    await waitUntil(
+      async () => (await status()).includes('no changes of public.later'),
+      'the source warns',
+      60_000,
+    )
+    const warning = JSON.parse(
+      /"Postgres sends no changes of public.later(\\.|[^"])*"/.exec(await status())![0],
+    ) as string
+    const [, wanted, other, sql] = /write (.*) in place of (.*?), .* run: (.*)/.exec(warning)!
+    await server.query(sql!.replace(other!, wanted!.replace('…', 'id')))
+    await server.query('INSERT INTO later VALUES (2); DELETE FROM whole WHERE id = 2')
+    await copyHas('later', '1,2')
+    await copyHas('whole', '3')
+    for (const name of ['logs', 'copy'])
+      expect(JSON.stringify(await rest.tasks(name))).toMatch(/^(?!.*no changes of).*RUNNING/)
+  }, 180_000)
 })
