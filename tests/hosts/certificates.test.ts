@@ -15,6 +15,7 @@ import { Authority } from '../../provision/certificates/authority.ts'
 import { set } from '../../provision/verbs/set.ts'
 import { access, addUser, connect, removeUser, resetPassword } from '../../provision/verbs/users.ts'
 import { kcat as kcatProgram } from '../setup/kcat.ts'
+import { afterRefusalInCi } from '../support/in-ci.ts'
 import type { Login } from '../support/ledger.ts'
 import { SECURE } from '../support/provisioned-hosts.ts'
 import { both, describeWith } from '../support/requires.ts'
@@ -185,7 +186,12 @@ END
     ]
     await used.trial.onHost(1, `cp ${CERTIFICATE_FILES[BROKER_UNIT]} ${OF_LOST_MACHINE}`)
     expect(await ask(OF_LOST_MACHINE, 'https', 2379)).toBe('status 200')
-    expect(await underLoad(() => rotate({ newCa: true }))).toMatchObject({ end: 'waits for clients' })
+    const newCa = () =>
+      afterRefusalInCi(
+        () => rotate({ newCa: true }),
+        async () => expect(await used.trial.onHost(1, `cat ${CERTIFICATE_FILES.trust}`)).toBe(former),
+      )
+    expect(await underLoad(newCa)).toMatchObject({ end: 'waits for clients' })
     const { authority } = (await connect.perform(used.trial.place(), { client: 'kcat' })).json as Login
     const login = { ...(await used.trial.firstUser()), authority }
     await used.client.createTopic('ready', { partitions: 3 })

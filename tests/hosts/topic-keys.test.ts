@@ -10,6 +10,7 @@ import { masterKey } from '../../provision/verbs/master-key.ts'
 import { plan } from '../../provision/verbs/plan.ts'
 import { replaceNode } from '../../provision/verbs/replace-node.ts'
 import { restore } from '../../provision/verbs/restore.ts'
+import { afterRefusalInCi } from '../support/in-ci.ts'
 import { describeWith } from '../support/requires.ts'
 import { hostsWithEtcd, useHosts } from '../support/use-hosts.ts'
 
@@ -68,8 +69,18 @@ await describeWith(hostsWithEtcd, 'topic keys on three hosts', (needed) => {
     expect(await used.trial.restart({}, 2)).toHaveLength(1)
   })
 
+  test('in CI, master-key makes or rotates a key only if the job keeps it', async () => {
+    for (const options of [{}, { rotate: true }] as const) {
+      const before = await keysOnHosts()
+      await afterRefusalInCi(
+        () => masterKey.perform(used.trial.place(), options, ['spare']),
+        async () => expect(await keysOnHosts()).toEqual(before),
+      )
+      expect(await keysOnHosts()).not.toEqual(before)
+    }
+  })
+
   test('replace-node gives the new machine the keys of its peers, also one that no topic uses yet', async () => {
-    await masterKey.perform(used.trial.place(), {}, ['spare'])
     const keys = await keysOnHosts()
     await lose('master-keys')
     await used.trial.machines.replace(used.trial.host(3))

@@ -15,7 +15,8 @@ const PORTS = 203
 export interface LocalCommand {
   readonly folder: string
   readonly usersFile: string
-  /** `line` has the words, with spaces between them. */
+  /** The whole command, beginning with its program. `line` has the words, with spaces between them. */
+  wordsOf(this: void, line: string): Promise<string[]>
   attempt(
     this: void,
     line: string,
@@ -29,9 +30,10 @@ export function useLocalCluster(kit = () => ROOT): LocalCommand {
   const root = mkdtempSync(path.join(os.tmpdir(), 'brokerkit-test-'))
   const folder = path.join(root, 'cluster')
   let port: number | undefined
-  const attempt: LocalCommand['attempt'] = async (line, input = '') => {
+  const wordsOf: LocalCommand['wordsOf'] = async (line) => {
     port ??= await freePorts(PORTS, 2)
-    const words = [
+    return [
+      process.execPath,
       path.join(kit(), 'provision/main.ts'),
       '--local',
       '--folder',
@@ -40,7 +42,10 @@ export function useLocalCluster(kit = () => ROOT): LocalCommand {
       String(port),
       ...line.split(' '),
     ]
-    return execa(process.execPath, words, { input, reject: false, timeout: 240_000 })
+  }
+  const attempt: LocalCommand['attempt'] = async (line, input = '') => {
+    const [program, ...words] = await wordsOf(line)
+    return execa(program!, words, { input, reject: false, timeout: 240_000 })
   }
   const run: LocalCommand['run'] = async (line, input) => {
     const { exitCode, stdout, stderr } = await attempt(line, input)
@@ -52,5 +57,5 @@ export function useLocalCluster(kit = () => ROOT): LocalCommand {
     await run('destroy --yes --accept-loss')
     rmSync(root, { recursive: true })
   }, 120_000)
-  return { folder, usersFile: path.join(folder, 'users.yaml'), attempt, run }
+  return { folder, usersFile: path.join(folder, 'users.yaml'), wordsOf, attempt, run }
 }

@@ -8,6 +8,7 @@ import type { Node } from '../../../provision/hosts/node.ts'
 import { lookAtDevice } from '../../../provision/steps/device.ts'
 import { encryptionOf, lookForErasure } from '../../../provision/steps/encryption.ts'
 import { RecoveryKeys } from '../../../provision/steps/recovery-keys.ts'
+import { afterRefusalInCi } from '../../support/in-ci.ts'
 import { ScriptedHost } from '../../support/scripted-host.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { carryOut, ensure } from './carry-out.ts'
@@ -73,6 +74,16 @@ describe('on a scripted host', () => {
     expect(JSON.stringify([node.host.ran, pending])).not.toContain(key)
     expect(statSync(keys.fileOf(uuid)).mode & 0o777).toBe(0o600)
     expect(readdirSync(keys.folder)).toContain('.gitignore')
+  })
+
+  test('in CI, a volume is encrypted only if the job keeps its recovery key', async () => {
+    const node = nodeWith(BLANK, '')
+    const isFormatted = (): boolean => node.host.ran.some((text) => text.includes('luksFormat'))
+    await afterRefusalInCi(
+      () => ensure(node, file),
+      () => expect([existsSync(keys.folder), isFormatted()]).toEqual([false, false]),
+    )
+    expect([existsSync(keys.folder), isFormatted()]).toEqual([true, true])
   })
 
   test('nothing is formatted if the recovery key cannot be stored', async () => {

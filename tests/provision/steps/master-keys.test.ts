@@ -26,6 +26,7 @@ import {
   wantedMasterKeys,
 } from '../../../provision/steps/master-keys.ts'
 import { encodedBroker } from '../../support/fake-brokers.ts'
+import { afterRefusalInCi } from '../../support/in-ci.ts'
 import { same } from '../../support/machine-in-memory.ts'
 import { ProvisioningTrial, type Wanted } from '../../support/provisioning-trial.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
@@ -119,6 +120,15 @@ class Control {
     return changeMasterKey(this.key, request, { ...holders, tree: () => Promise.resolve([entry]) })
   }
 }
+
+test('in CI, a key is made only if the job keeps it', async () => {
+  const control = new Control()
+  await afterRefusalInCi(
+    () => control.apply(),
+    () => expect([existsSync(control.key.file), control.onHosts]).toEqual([false, [[], [], []]]),
+  )
+  expect(control.onHosts).toEqual([1, 2, 3].map(() => [control.key.text.trim()]))
+})
 
 test('a key that a topic names is made once, reaches every host, and is never shown', async () => {
   const control = new Control()

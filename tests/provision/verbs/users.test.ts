@@ -2,11 +2,14 @@
 import { appendFileSync, existsSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
+import { stripVTControlCharacters } from 'node:util'
 
 import { jest } from '@jest/globals'
+import { execa } from 'execa'
 import kafkajs, { type Kafka } from 'kafkajs'
 
 import { readClientProperties } from '../../../client/api.ts'
+import { quote } from '../../../provision/commands/shell.ts'
 import type { ProvisionLocalResult } from '../../../provision/local/provision-local.ts'
 import type { Credentials } from '../../../provision/users/manage.ts'
 import { KafkaStreams } from '../../../streams/api.ts'
@@ -258,5 +261,26 @@ describe('a first secure run whose output is no terminal', () => {
     expect(await seenAtEachBroker({ ...settings, password })).toEqual(['', '', ''])
     await other.run('destroy --yes')
     expect(existsSync(other.folder)).toBe(false)
+  })
+})
+
+describe('a first secure run at a terminal', () => {
+  const other = useLocalCluster()
+
+  test.each([
+    ['shows the password, and stores it nowhere', '', true],
+    ['of a CI job does not show the password', 'true', false],
+  ])('%s', async (_, CI, isShown) => {
+    const line = (await other.wordsOf('--secure')).map(quote).join(' ')
+    const { stdout } = await execa('script', ['--quiet', '--return', '--command', line, '/dev/null'], {
+      env: { CI, JENKINS_URL: '', TF_BUILD: '' },
+    })
+    const [last] = /export KAFKA_PASSWORD=.*(?=\s*$)/.exec(stripVTControlCharacters(stdout))!
+    const password = await obey(`${last}; echo "$KAFKA_PASSWORD"`, other.folder)
+    expect(stdout.includes(password)).toBe(isShown)
+    expect(existsSync(path.join(other.folder, 'first-password'))).toBe(!isShown)
+    const settings = JSON.parse(await other.run('connect --json')) as Credentials
+    expect(await seenAtEachBroker({ ...settings, password })).toEqual(['', '', ''])
+    await other.run('destroy --yes')
   })
 })
