@@ -8,7 +8,7 @@ import { replaceFile } from '../../common/runtime/replace-file.ts'
 import type { Companion } from '../cluster-file/companions/companion.ts'
 import { boundOutput, lastWords, runningBroker, startProcess, stopBroker } from './broker-process.ts'
 import type { LocalCluster, ProcessFiles } from './local-cluster.ts'
-import { describePortOwner, listenError } from './port-owner.ts'
+import { listenError, portOwner } from './port-owner.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '../..')
 const START_TIMEOUT_MS = 30_000
@@ -36,10 +36,12 @@ export async function ensureProcess(
   if (areSame.every(Boolean) && (await wanted.isReady())) return false
   const wasRunning = await stopProcess(files)
   const { port } = wanted
-  if (port !== undefined && (await staysTaken(port, wasRunning ? STOP_TIMEOUT_MS : 0)))
+  if (port !== undefined && (await staysTaken(port, wasRunning ? STOP_TIMEOUT_MS : 0))) {
+    const owner = portOwner(port)
     throw new Error(
-      `port ${port} of its ${name} is taken by ${describePortOwner(port) ?? 'another process'}. Stop that process, or give ${name} another port in services.yaml`,
+      `port ${port} of its ${name} is taken by ${owner.name}: ${owner.advice}, or give ${name} another port in services.yaml`,
     )
+  }
   for (const [file, text] of texts) {
     await mkdir(path.dirname(file), { recursive: true, mode: 0o700 })
     await replaceFile(file, text, { mode: 0o600 })

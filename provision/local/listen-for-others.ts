@@ -12,7 +12,7 @@ import { partsOf } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { brokerNames } from './local-cluster.ts'
 import type { LocalBroker, LocalCluster, OthersPlace } from './local-cluster.ts'
-import { describePortOwner, listenError } from './port-owner.ts'
+import { listenError, portOwner } from './port-owner.ts'
 
 /** The name by which Docker's containers reach the machine that they run on. On Linux, containers need it in `extra_hosts`. */
 export const DOCKER_HOST = 'host.docker.internal'
@@ -76,12 +76,14 @@ export async function assertCanListen(cluster: LocalCluster, brokers: readonly L
     const code = isOwn ? 'EADDRINUSE' : await listenError(port, address)
     if (code === undefined) continue
     if (code !== 'EADDRINUSE') throw new ProvisionError(whyNot(code, place, brokers))
-    const owner = isOwn ? 'a broker of this cluster' : (describePortOwner(port) ?? 'another process')
-    taken.push(`port ${port} of ${address} is taken by ${owner}`)
+    const { name, advice } = portOwner(port)
+    taken.push(
+      `port ${port} of ${address} is taken by ${isOwn ? 'a broker of this cluster' : `${name}: ${advice}`}`,
+    )
   }
   if (taken.length === 0) return
   throw new ProvisionError(
-    `${taken.join('\n')}\nStop it, or choose other ports for containers and other machines: --listen ${wordFor(cluster.others!)}:39092`,
+    `${taken.join('\n')}\nTo choose other ports for containers and other machines: --listen ${wordFor(cluster.others!)}:28092`,
   )
 }
 

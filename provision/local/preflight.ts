@@ -11,7 +11,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { brokersOfNodes } from './broker-settings.ts'
 import { restoreCommand } from './bucket-local.ts'
 import { FOR_OTHERS, type LocalBroker, type LocalCluster, type LocalListener } from './local-cluster.ts'
-import { describePortOwner, listenError } from './port-owner.ts'
+import { listenError, portOwner } from './port-owner.ts'
 import { lackOfRoom, spaceAt } from './room-for-records.ts'
 
 /** What three brokers write before any client does: internal topics, metadata and their output. */
@@ -61,8 +61,8 @@ async function checkPort({ address, port }: LocalListener): Promise<string | und
   const code = await listenError(port, address)
   if (code === undefined) return undefined
   if (code === 'EACCES') return `this user may not use port ${port}: choose other ports with --port`
-  const owner = describePortOwner(port) ?? 'another process'
-  return `port ${port} is taken by ${owner}: stop it, or choose other ports with --port`
+  const { name, advice } = portOwner(port)
+  return `port ${port} is taken by ${name}: ${advice}, or choose other ports with --port`
 }
 
 /** Requires enough space for the first records, too. */

@@ -99,7 +99,7 @@ describe('--listen changes nothing and refuses', () => {
     try {
       expect(await refusal('--listen', `${ADDRESS}:${port}`)).toMatch(
         new RegExp(
-          `port ${port + 1} of ${ADDRESS} is taken by process ${process.pid} .*--listen ${ADDRESS}:39092`,
+          `port ${port + 1} of ${ADDRESS} is taken by process ${process.pid} .*--listen ${ADDRESS}:28092`,
           's',
         ),
       )

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
+import { connect, createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 
@@ -26,6 +26,20 @@ test('a taken port is reported with the process that has it', async () => {
   } finally {
     server.close()
   }
+})
+
+test('a port of an outgoing connection is blamed on no process, also after its end', async () => {
+  const server = createServer((socket) => socket.resume()).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1')
+  await once(socket, 'connect')
+  const cluster = new LocalCluster(newPath('waits'), [{ id: 1, port: socket.localPort! }])
+  const refusal = (): Promise<unknown> => preflight(cluster, cluster.brokers).catch(String)
+  const whileOpen = await refusal()
+  await once(socket.end(), 'close')
+  server.close()
+  const advice = /taken by an outgoing connection.*: try again in a minute, or choose other ports/
+  expect([whileOpen, await refusal()]).toEqual([expect.stringMatching(advice), expect.stringMatching(advice)])
 })
 
 test('a cluster with a bucket and without metadata gets the command that restores it', async () => {
