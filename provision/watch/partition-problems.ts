@@ -4,10 +4,12 @@ import { isReassigned } from '../../broker/metadata/reassignment.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import {
   countsOf,
+  ofPartitions,
   replicaProblems,
   type PartitionCounts,
   type PartitionFacts,
 } from '../../diagnosis/partition-problems.ts'
+import { say } from '../../diagnosis/steps.ts'
 import { minInsync } from '../cluster/disruption.ts'
 
 type Counted = Pick<MetadataImage, 'topics' | 'brokerConfigs'>
@@ -27,7 +29,33 @@ export function countPartitions(image: Counted | undefined, facts: Facts): Parti
 
 export function partitionProblems(image: Counted & Pick<MetadataImage, 'brokers'>, facts: Facts): Problem[] {
   const nodes = facts.nodes.map(({ id }) => id)
-  return replicaProblems(partitionsOf(image, facts), { nodes, brokers: new Set(image.brokers.keys()) })
+  return [
+    ...replicaProblems(partitionsOf(image, facts), { nodes, brokers: new Set(image.brokers.keys()) }),
+    ...passedOverProblems(image),
+  ]
+}
+
+/** Once such a replica is back, it takes over or reports `records-lost` itself. */
+function passedOverProblems({ topics }: Counted): Problem[] {
+  const those = [...topics.values()].flatMap(({ name: topic, partitions }) =>
+    partitions.flatMap(({ index, replicas, passedOver = [] }) => {
+      const away = passedOver.filter((id) => replicas.includes(id))
+      return away.length === 0 ? [] : { topic, index, away }
+    }),
+  )
+  if (those.length === 0) return []
+  const what = 'may lack acknowledged records after an unclean election'
+  return [
+    {
+      kind: 'unclean-election',
+      severity: 'warning',
+      ...ofPartitions(those, what, ({ away }) => `broker ${away.join(' or ')} may have them`),
+      ...say(
+        'keep the disk of that broker, and start it again if you can: see docs/runbooks/restore-one-disk.md, "the leader lacks acknowledged records". ' +
+          'Otherwise compare the records with the logs of the producers',
+      ),
+    },
+  ]
 }
 
 function partitionsOf(image: Counted, { minInsyncReplicas }: Facts): PartitionFacts[] {

@@ -4,6 +4,7 @@ import {
   encodeController,
   encodePartitionState,
   encodeTopic,
+  type PartitionState,
 } from '../../broker/metadata/keys.ts'
 import { parseView, type ClusterView } from '../../provision/cluster/cluster-view.ts'
 import type { QuorumView } from '../../provision/on-host/quorum-view.ts'
@@ -23,7 +24,7 @@ export interface ClusterState {
   /** The ids of the brokers that are short of disk space. */
   readonly short?: readonly number[]
   /** The partitions of the topic "orders", whose replicas are 1, 2, 3. */
-  readonly partitions?: readonly { readonly leader: number; readonly isr: readonly number[] }[]
+  readonly partitions?: readonly Pick<PartitionState, 'leader' | 'isr' | 'passedOver'>[]
   /** More keys of the tree, or other values. */
   readonly entries?: Readonly<Record<string, string>>
   readonly controller?: number
@@ -67,9 +68,9 @@ export function viewOf(
       '/brokers/topics/orders',
       encodeTopic({ id: 'bxG99n83Suy3ANMlsalfZA', assignment: partitions.map(() => [1, 2, 3]) }),
     ],
-    ...partitions.map(({ leader, isr }, index): [string, string] => [
+    ...partitions.map((state, index): [string, string] => [
       `/brokers/topics/orders/partitions/${index}/state`,
-      encodePartitionState({ leader, leaderEpoch: 0, isr }, 1),
+      encodePartitionState({ ...state, leaderEpoch: 0 }, 1),
     ]),
   ]
   const entries = [...new Map([...values, ...Object.entries(others)])].map(([key, value], i) => ({

@@ -64,6 +64,18 @@ test.each<[string, Partial<LocalFacts>, object[]]>([
     [{ problem: 'no broker answers: timeout' }],
   ],
   [
+    'a replica that an unclean election has passed over',
+    { image: viewOf({ partitions: [{ leader: 1, isr: [1, 2], passedOver: [3] }] }).image },
+    [
+      { kind: 'partitions-under-replicated' },
+      {
+        kind: 'unclean-election',
+        severity: 'warning',
+        problem: expect.stringContaining('orders-0 (broker 3 may have them)'),
+      },
+    ],
+  ],
+  [
     'a replica that is behind',
     { image: viewOf({ partitions: [{ leader: 1, isr: [1, 2] }] }).image },
     [{ kind: 'partitions-under-replicated', command: expect.not.stringContaining('-- logs') }],
