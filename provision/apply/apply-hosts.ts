@@ -8,6 +8,7 @@ import { carryOut, lookAtAll } from './apply.ts'
 import { addedBrokers, leavingWithReplicas } from './changed-processes.ts'
 import { extraPortsOf } from '../cluster-file/processes.ts'
 import { audited } from '../hosts/audit.ts'
+import { standingText } from '../cluster/standing.ts'
 import { viewCluster } from '../cluster/cluster-view.ts'
 import type { Difference } from '../plan/difference.ts'
 import { disruptionLines } from '../cluster/disruption.ts'
@@ -256,8 +257,8 @@ export async function restartHosts(
           await progress.step(`node ${node}`, async (result) => {
             const image = await prepareRestart(hosts, host, roll)
             assertLocked()
-            await restartBroker(hosts, host, image, roll, restarted)
-            result('restarted; it is back in sync and leads its partitions again')
+            const after = await restartBroker(hosts, host, image, roll, restarted)
+            result(`restarted; ${standingText(services.nodesOf([host])[0]!, after)}`)
           })
         }
       })

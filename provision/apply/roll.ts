@@ -151,7 +151,7 @@ export function refusal(
 
 /**
  * Restarts the brokers of a host that can stop safely, and waits until they lead and follow again what they did in `image`.
- * Adds the restart to `deeds` before it waits.
+ * Adds the restart to `deeds` before it waits. Returns the image of that moment.
  */
 export async function restartBroker(
   hosts: readonly PlannedHost[],
@@ -159,12 +159,13 @@ export async function restartBroker(
   image: MetadataImage,
   options: RollOptions,
   deeds: ServiceStart[],
-): Promise<void> {
+): Promise<MetadataImage> {
   const node = host.inventory.id
   await restart(host, BROKER_UNIT)
   deeds.push({ node, unit: BROKER_UNIT, what: 'restarted' })
-  await awaitReturn(hosts, host, image, options)
+  const after = await awaitReturn(hosts, host, image, options)
   endWork(host)
+  return after
 }
 
 async function awaitReturn(
@@ -172,7 +173,7 @@ async function awaitReturn(
   host: PlannedHost,
   before: MetadataImage,
   options: RollOptions,
-): Promise<void> {
+): Promise<MetadataImage> {
   const { progress, clock } = options
   const node = nodesOf([host])[0]!
   const deadline = clock.monotonicMs() + RETURN_TIMEOUT_MS
@@ -196,7 +197,9 @@ async function awaitReturn(
     await electPreferred(host, hosts, ledByNode(node, before))
     await awaitServices(hosts, BROKER_UNIT, leads, clock, [host], Math.min(ELECTION_POLL_MS, left()))
   }
-  while (leads(await viewCluster(hosts[0]!, nodesOf(hosts))).length > 0) {
+  for (;;) {
+    const now = await viewCluster(hosts[0]!, nodesOf(hosts))
+    if (leads(now).length === 0) return now.image!
     await elect().catch(async (error: unknown) => {
       if (left() === 0) throw error
       await clock.sleep(ELECTION_POLL_MS)

@@ -110,6 +110,28 @@ export function ledByNode(
   return led
 }
 
+/** Says how a node stands once nothing is missing. A restart cures neither a full disk nor a replica that was behind before. */
+export function standingText(
+  node: NodeWithBrokers,
+  image: Pick<MetadataImage, 'topics' | 'brokers'>,
+): string {
+  const brokers = brokersOfNode(node, image)
+  const behind = [...image.topics.values()].flatMap(({ name, partitions }) =>
+    partitions
+      .filter(({ replicas, isr }) => brokers.some((id) => replicas.includes(id) && !isr.includes(id)))
+      .map(({ index }) => `${name}-${index}`),
+  )
+  const lacks = [
+    ...(brokers.some((id) => image.brokers.get(id)?.shortOfSpace)
+      ? ['is short of disk space, so others lead its partitions where they can']
+      : []),
+    ...(behind.length === 0 ? [] : [`is not in sync: ${listed(behind, 3)}`]),
+  ]
+  return lacks.length === 0
+    ? 'it is back in sync and leads its partitions again'
+    : `it ${lacks.join(', and ')}. See: npm run provision -- doctor`
+}
+
 /** Descriptions for people. Empty if nothing is missing. */
 export function missingLines(broker: number, { registered, behind, notLed }: Missing): string[] {
   return [

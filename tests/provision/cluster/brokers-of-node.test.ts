@@ -4,7 +4,13 @@ import { controllerLast } from '../../../provision/apply/roll.ts'
 import { brokersOfNode } from '../../../provision/cluster/brokers-of-node.ts'
 import { brokerProblems } from '../../../provision/cluster/cluster-view.ts'
 import { disruptionsWithout } from '../../../provision/cluster/disruption.ts'
-import { ledByNode, missingLines, missingOnNode, preferredBy } from '../../../provision/cluster/standing.ts'
+import {
+  ledByNode,
+  missingLines,
+  missingOnNode,
+  preferredBy,
+  standingText,
+} from '../../../provision/cluster/standing.ts'
 import type { PlannedHost } from '../../../provision/steps/services.ts'
 
 const ALL = [1, 2, 3, 1001, 1002, 1003]
@@ -59,6 +65,14 @@ test('a restarted node is back when each of its brokers is registered, in sync a
   ])
   expect(missing(before)).toEqual([])
   expect(ledByNode(NODE, before)).toEqual(new Map([['t', [0, 1]]]))
+})
+
+test('a restart claims no more than it has reached', () => {
+  const well = image(['1,2', '1001,2'])
+  const short = new Map(well.brokers).set(1001, { ...well.brokers.get(1001)!, shortOfSpace: true })
+  expect(standingText(NODE, well)).toBe('it is back in sync and leads its partitions again')
+  expect(standingText(NODE, { ...well, brokers: short })).toMatch(/^it is short of disk space.* doctor$/)
+  expect(standingText(NODE, image(['1,2', '1001,2 / 2']))).toMatch(/^it is not in sync: t-1\. .* doctor$/)
 })
 
 test('a node does not wait for an empty broker that has left with the restart', () => {
