@@ -16,6 +16,7 @@ import { disksProblem } from './disks.ts'
 import { listenersOf, type ListenerLogin } from './listeners.ts'
 import { compileSchema } from './validator.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
+import { quote } from '../commands/shell.ts'
 import { sshConfigOf } from '../ssh/ssh-config.ts'
 
 export interface PlannedNode {
@@ -307,4 +308,11 @@ export function bootstrapByListener({ nodes }: Inventory): Readonly<Record<strin
   return Object.fromEntries(
     Object.entries(byName).map(([name, all = []]) => [name, all.map(({ advertised }) => advertised)]),
   )
+}
+
+/** The command with which a person logs in to the node: "ssh -i KEY -p 2222 ubuntu@203.0.113.5". */
+export function sshCommandOf({ sshUser, sshHost, sshPort }: InventoryNode, identityFile?: string): string {
+  const key = identityFile === undefined ? [] : ['-i', identityFile]
+  const port = sshPort === 22 ? [] : ['-p', String(sshPort)]
+  return ['ssh', ...key.map(quote), ...port, `${sshUser}@${sshHost}`].join(' ')
 }

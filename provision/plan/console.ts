@@ -20,7 +20,7 @@ import {
   pageHostOf,
   type UiSettings,
 } from '../cluster-file/console.ts'
-import type { InventoryNode } from '../cluster-file/inventory.ts'
+import { sshCommandOf, type InventoryNode } from '../cluster-file/inventory.ts'
 import { signOnOf } from '../cluster-file/oauth.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
 import {
@@ -124,7 +124,7 @@ export function consoleSettingsOf(desired: DesiredConsole, facts: ConsoleFacts):
       id: node.id,
       address: node.address,
       // Each operator logs in differently, and that must not count as drift.
-      ssh: known.find((one) => one.id === node.id && one.address === node.address)?.ssh ?? sshTo(node),
+      ssh: known.find((one) => one.id === node.id && one.address === node.address)?.ssh ?? sshCommandOf(node),
       brokers: brokersOf(node.id),
     })),
     self: {
@@ -193,10 +193,6 @@ export function webSettingsOf({ ui, ports, signOn }: DesiredConsole, { node }: N
     ...(url !== undefined && { publicUrl: url.href.replace(/\/?$/, '/') }),
     ...(signOn && { signOn }),
   }
-}
-
-function sshTo({ sshUser, sshHost, sshPort }: InventoryNode): string {
-  return `ssh ${sshPort === 22 ? '' : `-p ${sshPort} `}${sshUser}@${sshHost}`
 }
 
 /** Describes each change that lets more people see or do something. `before` is undefined for hosts without a console. */

@@ -20,7 +20,7 @@ import { programText } from '../hosts/program-text.ts'
 import type { DiskSpace } from '../commands/vitals.ts'
 import { connectForStreams, disconnect, settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { GatheringHost } from '../ssh/gathering-host.ts'
-import type { InventoryNode, PlannedNode } from '../cluster-file/inventory.ts'
+import { sshCommandOf, type InventoryNode, type PlannedNode } from '../cluster-file/inventory.ts'
 import type { DiskUse } from '../on-host/disk-use.ts'
 import {
   CONFIG_FILES,
@@ -96,10 +96,10 @@ function nodeFacts(
   node: InventoryNode,
   look: HostLook | Error,
   image: MetadataImage | undefined,
-  { accept }: Pick<ClusterFile, 'accept'>,
+  { accept, ssh: { identityFile } }: Pick<ClusterFile, 'accept' | 'ssh'>,
 ): NodeFacts {
-  const { id, name, address, sshHost, sshPort, sshUser } = node
-  const ssh = `ssh ${sshPort === 22 ? '' : `-p ${sshPort} `}${sshUser}@${sshHost}`
+  const { id, name, address } = node
+  const ssh = sshCommandOf(node, identityFile)
   const seen =
     look instanceof Error
       ? { host: undefined, unreachable: look.message, trouble: (look as HostError).trouble }

@@ -236,11 +236,11 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'faults on three hosts', ([ne
 
   /** Runs a printed command line in a shell of the workstation. */
   async function type(line: string): Promise<void> {
-    const { hosts, machines } = used.trial
+    const { hosts } = used.trial
     const known = newPath('known_hosts')
     await writeFile(known, hosts.map(({ address, hostKey }) => `${address} ${hostKey}\n`).join(''))
     const provision = [process.execPath, ...used.trial.commandLineOf(ROOT)].map((word) => quote(word))
-    const functions = `ssh() { command ssh -F none -i ${quote(machines.identityFile)} -o UserKnownHostsFile=${quote(known)} "$@"; }
+    const functions = `ssh() { command ssh -F none -o UserKnownHostsFile=${quote(known)} "$@"; }
 npm() { shift 3; ${provision.join(' ')} "$@"; }`
     await execa('sh', ['-c', `${functions}\n${line}`], { stdin: 'ignore' })
   }
@@ -325,8 +325,9 @@ npm() { shift 3; ${provision.join(' ')} "$@"; }`
     )
     expect(finding.node ?? 2).toBe(2)
     try {
-      if (alert !== 'none')
-        await lastAlertSays(alert ? 'npm run provision -- doctor' : finding.command, sinceMs)
+      // An alert names no key, because each operator has their own.
+      const command = finding.command.replaceAll(/\bssh -i \S+/g, 'ssh')
+      if (alert !== 'none') await lastAlertSays(alert ? 'npm run provision -- doctor' : command, sinceMs)
     } finally {
       await obey(finding, byHand)
       await doctorSays('nothing', (first) => first === undefined)

@@ -214,7 +214,7 @@ echo '{"level":"info","msg":"logs in with ${secret} eyJhbGciOiJub25lIn0.pl4nted.
     }
     const perform = verbs[command.replace(/^(.*In any case: )?npm run provision -- /, '')]
     if (perform !== undefined) return expect((await perform()).exitCode).toBe(0)
-    const [, text] = /^ssh \S+ -- '?(.+?)'?$/.exec(command) ?? []
+    const [, text] = /^ssh (?:-i \S+ )?\S+ -- '?(.+?)'?$/.exec(command) ?? []
     if (text === undefined) return
     const [, atConsole] = /at the machine's console: (.*)/.exec(text) ?? []
     await (atConsole === undefined ? used.trial.onHost(node ?? 1, text) : inside(node ?? 1, atConsole))

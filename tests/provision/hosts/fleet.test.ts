@@ -11,6 +11,7 @@ import type { InventoryNode } from '../../../provision/cluster-file/inventory.ts
 import { silentProgress } from '../../../provision/operator/progress.ts'
 import { provisionHosts } from '../../../provision/apply/apply-hosts.ts'
 import { withHosts, type Away } from '../../../provision/apply/with-hosts.ts'
+import { gatherFacts } from '../../../provision/watch/gather.ts'
 import { SshServer, newKey } from '../../support/ssh-server.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 
@@ -159,3 +160,17 @@ host.close()`
   const { stdout } = await execa(process.execPath, ['--input-type=module', '-e', program], { env })
   expect(stdout).toBe('node 1 (demo-1)')
 }, 60_000)
+
+test("the ssh of doctor's advice logs in with the key of cluster.yaml", async () => {
+  const { inventory, clusterFile } = target()
+  const { nodes } = await gatherFacts({
+    inventory: { ...inventory, nodes: inventory.nodes.slice(0, 1) },
+    clusterFile: clusterFile!,
+  })
+  commands.length = 0
+  const options =
+    '-F none -o IdentityAgent=none -o BatchMode=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null'
+  const line = `ssh() { command ssh ${options} "$@"; }; ${nodes[0]!.ssh} -- true`
+  await execa('sh', ['-c', `chmod 600 "$0"; ${line}`, clusterFile!.ssh.identityFile!], { input: '' })
+  expect(commands).toEqual(['true'])
+})
