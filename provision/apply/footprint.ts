@@ -25,7 +25,7 @@ import {
 } from '../commands/host-layout.ts'
 import { BACKUP_SERVICE, BACKUP_TIMER } from '../steps/backups.ts'
 import { DEFRAGMENTATION_SERVICE, DEFRAGMENTATION_TIMER } from '../steps/defragmentation.ts'
-import { DROP_IN_FOLDER, FAILED_UNIT_FILE } from '../steps/drop-in.ts'
+import { DROP_IN_FOLDERS, FAILED_UNIT_FILE } from '../steps/drop-in.ts'
 import { CHECK_SERVICE, CHECK_TIMER } from '../steps/host-check.ts'
 import { KERNEL_FILES } from '../steps/kernel.ts'
 import { AWS_LOGIN_FILES, AWS_LOGIN_FOLDER, AWS_LOGIN_TIMER } from '../steps/key-services.ts'
@@ -80,7 +80,7 @@ export const FOOTPRINT = {
     '/var/cache/brokerkit',
     STATE_FOLDER,
     AWS_LOGIN_FOLDER,
-    DROP_IN_FOLDER,
+    ...DROP_IN_FOLDERS,
     ...COMPANIONS.flatMap(({ state, privateFolder, stateFolder, folder }) =>
       state === 'data' ? [folder] : [privateFolder, stateFolder, folder],
     ),

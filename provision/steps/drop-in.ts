@@ -1,24 +1,39 @@
 /**
- * Adds to the broker's unit what must hold whichever release runs: a broker does not start in plain text beside the records of a
- * secure cluster, and the journal says why a start failed.
+ * Adds to the units what must hold whichever release runs, and whoever starts them: a broker does not start in plain text beside the
+ * records of a secure cluster, no service starts on a volume that hides newer records, and the journal says why a start failed.
  *
  * This is a drop-in, because each release writes a unit of its own. It lies outside /etc, where the operator's drop-ins are.
  */
-import { BROKER_UNIT, CONFIG_FILES, OUTPUT_FILES, SECURE_MARK } from '../commands/host-layout.ts'
-import { reloadUnits } from '../commands/units.ts'
+import { GENERATION } from '../../broker/storage/directories/generation-file.ts'
+import {
+  BROKER_UNIT,
+  CONFIG_FILES,
+  LOG_FOLDER,
+  OUTPUT_FILES,
+  QUORUM_FOLDER,
+  QUORUM_UNIT,
+  SECURE_MARK,
+} from '../commands/host-layout.ts'
+import { reloadUnits, UNIT_FOLDER } from '../commands/units.ts'
 import type { Look } from '../hosts/node.ts'
 import { BROKERS } from '../plan/security.ts'
 import type { Host } from '../ssh/host.ts'
 import { lookAtFile, lookAtFolder } from './files.ts'
 
-export const DROP_IN_FOLDER = `/usr/local/lib/systemd/system/${BROKER_UNIT}.d`
+const BROKER_FOLDER = `/usr/local/lib/systemd/system/${BROKER_UNIT}.d`
+const MEMBER_FOLDER = `/usr/local/lib/systemd/system/${QUORUM_UNIT}.d`
+export const DROP_IN_FOLDERS = [MEMBER_FOLDER, BROKER_FOLDER]
 const FAILED_UNIT = 'broker-failed.service'
 export const FAILED_UNIT_FILE = `/usr/local/lib/systemd/system/${FAILED_UNIT}`
-const SCRIPT_FILE = `${DROP_IN_FOLDER}/brokerkit.sh`
+const SCRIPT_FILE = `${BROKER_FOLDER}/brokerkit.sh`
 
 /**
  * journalctl does not resolve the alias kafka.service, but it shows root's messages about a unit of that name. In the output, only
  * the reason of a failure is not JSON.
+ *
+ * `refuse-hiding-mount` gets the name and the folder of a service, the log directory, and the broker's unit. It refuses only what
+ * steps/hiding-mounts.ts reports too, so `doctor` has the way out. If it cannot look below the mount, the service starts. It looks
+ * at systemd's own mounts, because ReadWritePaths makes the service's folder a mount point, also for a command with "+".
  */
 export const DROP_IN_SCRIPT = `# Written by brokerkit.
 journal() {
@@ -32,6 +47,23 @@ refuse-plain-text)
       "An older brokerkit may have rewritten the settings. Run this in a current checkout: npm run provision -- apply" >&2
     exit 1
   fi ;;
+refuse-hiding-mount)
+  service=$2; point=$3; logs=$4
+  outside() { nsenter --target "$PPID" --mount "$@" 2> /dev/null; }
+  while [ -n "$point" ] && ! outside findmnt --mountpoint "$point" > /dev/null; do point=\${point%/*}; done
+  if [ -z "$point" ] || grep -qsxF "AssertPathIsMountPoint=$point" "$5"; then exit 0; fi
+  below() { outside unshare --mount --propagation private sh -c 'umount -lni "$0" && "$@"' "$point" "$@"; }
+  generation() {
+    "$@" dd if="$logs/${GENERATION}" iflag=nofollow,nonblock count=1 2> /dev/null |
+      sed -nE '1s/^[{]"id":"([0-9a-z]+)","generation":([0-9]+)[}]$/\\1 \\2/p'
+  }
+  set -- $(generation) $(generation below)
+  if [ $# = 4 ] && [ "$1" = "$3" ] && [ "$2" -lt "$4" ]; then has='an older copy of the records'
+  elif ! ls -A "$logs" 2> /dev/null | grep -qvxF lost+found && below test -e "$logs/meta.properties"; then has='no records'
+  else exit 0; fi
+  echo "$service cannot start: the volume on $point has $has, and hides the current ones below it." \\
+    "Nothing is deleted. For the fix: npm run provision -- doctor" >&2
+  exit 1 ;;
 starts)
   journal 6 "The broker starts. Its output is in $2" ;;
 ended)
@@ -45,12 +77,23 @@ ended)
 esac
 `
 
-const DROP_IN = `# Written by brokerkit.
+function refuseHidingMount(service: string, folder: string): string {
+  return `ExecStartPre=+/bin/sh ${SCRIPT_FILE} refuse-hiding-mount ${service} ${folder} ${LOG_FOLDER} ${UNIT_FOLDER}/${BROKER_UNIT}`
+}
+
+/** Only the records show the age of a copy. Members that went back together would overrule the current ones later. */
+const OF_MEMBER = `# Written by brokerkit.
+[Service]
+${refuseHidingMount('quorum', QUORUM_FOLDER)}
+`
+
+const OF_BROKER = `# Written by brokerkit.
 [Unit]
 OnFailure=${FAILED_UNIT}
 
 [Service]
 ExecStartPre=-+/bin/sh ${SCRIPT_FILE} starts ${OUTPUT_FILES[BROKER_UNIT]}
+${refuseHidingMount('broker', LOG_FOLDER)}
 ExecStartPre=/bin/sh ${SCRIPT_FILE} refuse-plain-text ${CONFIG_FILES[BROKER_UNIT]} ${SECURE_MARK}
 ExecStopPost=-+/bin/sh ${SCRIPT_FILE} ended ${OUTPUT_FILES[BROKER_UNIT]}
 `
@@ -66,20 +109,23 @@ Type=oneshot
 ExecStart=/bin/sh ${SCRIPT_FILE} ended ${OUTPUT_FILES[BROKER_UNIT]}
 `
 
-/** It needs no restart, because it matters only when the broker starts or ends. */
+/** It needs no restart, because it matters only when a service starts or ends. */
 export async function lookAtDropIn(host: Host): Look {
   const rooted = { owner: 'root:root', mode: '0644' }
-  const [folder, script, failed, dropIn] = await Promise.all([
-    lookAtFolder(host, DROP_IN_FOLDER, { ...rooted, mode: '0755' }),
+  const [folders, script, failed, dropIns] = await Promise.all([
+    Promise.all(DROP_IN_FOLDERS.map((folder) => lookAtFolder(host, folder, { ...rooted, mode: '0755' }))),
     lookAtFile(host, { path: SCRIPT_FILE, text: DROP_IN_SCRIPT, ...rooted }),
     lookAtFile(host, { path: FAILED_UNIT_FILE, text: FAILED, ...rooted }),
-    lookAtFile(host, { path: `${DROP_IN_FOLDER}/brokerkit.conf`, text: DROP_IN, ...rooted }),
+    Promise.all([
+      lookAtFile(host, { path: `${BROKER_FOLDER}/brokerkit.conf`, text: OF_BROKER, ...rooted }),
+      lookAtFile(host, { path: `${MEMBER_FOLDER}/brokerkit.conf`, text: OF_MEMBER, ...rooted }),
+    ]),
   ])
   const reload = async (): Promise<void> => void (await host.run(reloadUnits()))
   return [
-    ...folder,
+    ...folders.flat(),
     ...script,
     ...failed,
-    ...dropIn.map((file) => ({ ...file, carryOut: () => file.carryOut().then(reload) })),
+    ...dropIns.flat().map((file) => ({ ...file, carryOut: () => file.carryOut().then(reload) })),
   ]
 }

@@ -15,6 +15,7 @@ import {
   CERTIFICATE_FILES,
   CONFIG_FILES,
   LOG_FOLDER,
+  OUTPUT_FILES,
   QUORUM_UNIT,
 } from '../../provision/commands/host-layout.ts'
 import { ext4Disks } from '../setup/small-disks.ts'
@@ -139,7 +140,7 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'disks that move between host
 
   /** Types a command that begins on a host, and may go on here. */
   async function obey(finding: Finding): Promise<void> {
-    const [, onHost, here] = /^ssh \S+ -- '(.*)'(?: && (.*))?$/.exec(commandsIn(finding)[0]!)!
+    const [, onHost, here] = /^ssh -i \S+ \S+ -- '(.*)'(?: && (.*))?$/.exec(commandsIn(finding)[0]!)!
     await used.trial.onHost(finding.node!, onHost!)
     if (here !== undefined) await type(here)
   }
@@ -184,6 +185,20 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'disks that move between host
     await expectWell()
   })
 
+  test('systemd starts neither service on an older copy of the home folder', async () => {
+    const { trial } = used
+    await trial.onHost(1, 'cp -a /home/kafka/. /srv/volume/; systemctl stop broker quorum')
+    await trial.onHost(1, 'mount --bind /srv/volume /home/kafka; systemctl start quorum broker || true')
+    for (const service of ['broker', 'quorum'] as const) {
+      expect(await trial.property(1, service, 'MainPID')).toBe('0')
+      expect(await trial.onHost(1, `cat ${OUTPUT_FILES[`${service}.service`]}`)).toContain(
+        `${service} cannot start: the volume on /home/kafka has an older copy`,
+      )
+    }
+    await obey(await doctorFinds('data-hidden', 1))
+    await expectWell()
+  })
+
   const COPY = `find /srv/volume -mindepth 1 -delete; cp -a ${LOG_FOLDER}/. /srv/volume/`
 
   test('a copy from before the stop is refused, and the advice keeps the newer records', async () => {
@@ -194,6 +209,30 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'disks that move between host
     expect(await type('start --node 1', 1)).toMatch(/node 1 was not started[^]*has an older copy/)
     await obey(await doctorFinds('mount-over-data', 1))
     await expectWell()
+  })
+
+  test('after a reboot by hand, the broker refuses an older copy of an own mount unit, and the advice keeps the newer records', async () => {
+    const unit = '/etc/systemd/system/home-kafka-logs.mount'
+    const text = `[Mount]\\nWhat=/srv/volume\\nWhere=${LOG_FOLDER}\\nOptions=bind\\n[Install]\\nWantedBy=local-fs.target\\n`
+    const mountAtBoot = `printf '${text}' > ${unit}; systemctl enable home-kafka-logs.mount`
+    await used.client.createTopic('alone', { assignment: [[1]] })
+    await used.client.waitForIsr('alone', 1)
+    await used.trial.onHost(1, `${COPY}; ${mountAtBoot}`)
+    await used.client.write('alone', 0, ['newer'])
+    expect(await type('restart --reboot --node 1 --accept-unavailable', 1)).toContain(
+      `${unit} on node 1 would mount`,
+    )
+    await used.trial.host(1).shutDown()
+    await used.trial.host(1).powerOn()
+    const refuses = async (): Promise<boolean> =>
+      (await used.trial.onHost(1, 'journalctl -b -u broker')).includes('has an older copy of the records')
+    await waitUntil(refuses, 'the broker refuses the copy', 60_000)
+    await obey(await doctorFinds('data-hidden', 1))
+    expect(await used.trial.onHost(1, `ls ${unit}*`)).toBe(`${unit}.off`)
+    await expectWell()
+    const read = (): Promise<string[]> => used.client.readAll('alone', 0)
+    expect(await read().catch(read)).toEqual(['newer'])
+    await used.client.deleteTopic('alone')
   })
 
   test('a copy that is finished after the stop passes', async () => {
@@ -216,6 +255,17 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'disks that move between host
       expect(await used.trial.invocations('broker')).toEqual(before)
       await used.trial.onHost(id, `sed -i '$d' ${file}`)
     }
+  })
+
+  test('restart says that a node is short of disk space, and not that it leads', async () => {
+    const filler = `${LOG_FOLDER}/filler`
+    await used.trial.onHost(
+      3,
+      `fallocate -l $(($(df -B1 --output=avail ${LOG_FOLDER} | tail -n 1) - 200000000)) ${filler}`,
+    )
+    expect(await type('restart --node 3')).toContain('restarted; it is short of disk space')
+    await used.trial.onHost(3, `rm ${filler}`)
+    await expectWell()
   })
 
   test('a host that has lost its line in fstab is reported, and not rebooted', async () => {

@@ -5,8 +5,10 @@ import { execa } from 'execa'
 
 import { lookAtOwnMounts, parseOwnMounts } from '../../../provision/commands/hiding-mounts.ts'
 import { BROKER_UNIT, LOG_FOLDER } from '../../../provision/commands/host-layout.ts'
-import { commandLine } from '../../../provision/commands/shell.ts'
+import { commandLine, quote } from '../../../provision/commands/shell.ts'
+import { DROP_IN_SCRIPT } from '../../../provision/steps/drop-in.ts'
 import { hidesData, hidingProblems } from '../../../provision/steps/hiding-mounts.ts'
+import { rsync } from '../../setup/rsync.ts'
 import { ext4Disks, xfsDisks } from '../../setup/small-disks.ts'
 import { both, describeWith } from '../../support/requires.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
@@ -101,6 +103,55 @@ await describeWith(both(ext4Disks, xfsDisks), 'a mount over the records', () => 
     expect((await lookAfter(lines)).map(hidesData)).toEqual([hides])
   })
 
+  /** Resolves to what the unit's check says, and its exit code. */
+  function startAfter(lines: readonly string[], service = 'logs', wrapper = ''): Promise<string> {
+    const words = `refuse-hiding-mount it $PWD/home/${service} $PWD/home/logs units/${BROKER_UNIT}`
+    return inOwnMounts(...lines, `${wrapper} sh -c ${quote(DROP_IN_SCRIPT)} sh ${words} 2>&1 || echo exit $?`)
+  }
+
+  const OLDER_HOME = [generation(9), 'cp -a home/. volume', generation(10), 'mount --bind volume home']
+
+  test.each([
+    ['an older copy', [...OLDER, MOUNT], 'an older copy of the records'],
+    ['an older copy of the parent', OLDER_HOME, 'an older copy of the records'],
+    ['an empty folder', [MOUNT], 'no records'],
+    ['a new file system', ['mkdir volume/lost+found', MOUNT], 'no records'],
+  ])('the unit refuses %s, and doctor has the way out', async (_, lines, has) => {
+    const said = await startAfter(lines)
+    expect(said).toMatch(new RegExp(`^it cannot start: the volume on \\S+ has ${has},.* doctor\nexit 1$`))
+    const mounts = await lookAfter(lines.slice(-1))
+    expect(hidingProblems(NODE, mounts)).toMatchObject([{ kind: 'data-hidden' }])
+  })
+
+  test.each([
+    ['no volume', OLDER],
+    ['a current copy', [...CURRENT, MOUNT]],
+    ['a copy on which the broker has run', [...CURRENT, MOUNT, generation(11)]],
+    ['a copy whose generations began again', [...CURRENT, generation(11, 'h'), MOUNT]],
+    ['a copy without a generation', [FILL.copy, generation(10), MOUNT]],
+    [
+      'a link in the place of the generation',
+      [...OLDER, 'mv volume/generation .', 'ln -s $PWD/generation volume', MOUNT],
+    ],
+    ['a copy that a repair has set aside', ['mkdir volume/set-aside.1Z', MOUNT]],
+    ['an empty folder over nothing', ['rm home/logs/*', MOUNT]],
+    [
+      'a data disk of brokerkit',
+      [`echo "AssertPathIsMountPoint=$PWD/home/logs" > units/${BROKER_UNIT}`, MOUNT],
+    ],
+  ])('the unit starts with %s', async (_, lines) => {
+    expect(await startAfter(lines)).toBe('')
+  })
+
+  test('the quorum is refused only if its data is on the same volume', async () => {
+    expect(await startAfter([...OLDER, MOUNT], 'quorum')).toBe('')
+    expect(await startAfter(OLDER_HOME, 'quorum')).toContain('has an older copy')
+  })
+
+  test('the unit starts if it may not look below the mount', async () => {
+    expect(await startAfter([...OLDER, MOUNT], 'logs', 'setpriv --bounding-set -sys_admin')).toBe('')
+  })
+
   test.each(['ext4', 'xfs'])('a copy on %s is seen, so it causes no notice', async (type) => {
     expect(hidingProblems(NODE, await lookAfter([disk(type), FILL.copy, 'umount volume']))).toEqual([])
   })
@@ -125,5 +176,22 @@ await describeWith(both(ext4Disks, xfsDisks), 'a mount over the records', () => 
     )
     expect(readFileSync(`${mount!.point}.old/meta.properties`, 'utf8')).toBe('directory.id=a\n')
     expect(await lookAfter([MOUNT])).toMatchObject([{ below: 'none' }])
+  })
+})
+
+await describeWith(both(ext4Disks, rsync), 'the runbook for a move to a volume', () => {
+  test('its rsync finishes an earlier copy', async () => {
+    const page = readFileSync(`${import.meta.dirname}/../../../docs/runbooks/disks.md`, 'utf8')
+    const finish = /`sudo (rsync .*?)`/
+      .exec(page)![1]!
+      .replace(LOG_FOLDER, 'home/logs')
+      .replace('VOLUME', 'volume')
+    // A broker can truncate a segment and write it to the same size, and it removes and adds files.
+    const segment = (text: string): string => `echo ${text} > home/logs/0.log; touch -d @1 home/logs/0.log`
+    const later = [generation(10), segment('new'), 'mv home/logs/1.log home/logs/.2.log', 'chown 7 home/logs']
+    const earlier = [BIND, generation(9), segment('old'), 'touch home/logs/1.log', FILL.copy]
+    expect((await lookAfter([...earlier, ...later])).map(hidesData)).toEqual([true])
+    expect((await lookAfter([finish, 'diff -r home/logs volume'])).map(hidesData)).toEqual([false])
+    expect(await inOwnMounts('stat -c %u volume')).toBe('7')
   })
 })
