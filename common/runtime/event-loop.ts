@@ -11,7 +11,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Clock } from './clock.ts'
 
 /** How long such work may run before other work gets a turn. Four slices and a garbage collection may meet in a turn. */
-const SLICE_MS = 2
+export const SLICE_MS = 2
 /** Ends a slice after this many steps, however fast the steps or slow the clock. */
 const MAX_STEPS = 1000
 

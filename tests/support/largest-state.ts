@@ -1,4 +1,4 @@
-/** Builds the largest group of each kind that the limits allow. Their members stay for ten minutes. */
+/** Builds the largest group of each kind that the limits allow. Their members stay for half an hour, the longest session of a classic group. */
 import { ConsumerGroupHeartbeat } from '../../common/protocol/apis/consumer-group-heartbeat.ts'
 import { JoinGroup } from '../../common/protocol/apis/join-group.ts'
 import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
@@ -11,7 +11,7 @@ import { DescribeGroups } from '../../common/protocol/apis/describe-groups.ts'
 import type { TestClient } from './test-client.ts'
 import { waitUntil } from './wait-until.ts'
 
-const STAY_MS = 600_000
+const STAY_MS = 1_800_000
 export const LONG_SESSIONS = Object.fromEntries(
   ['consumer', 'share'].flatMap((kind) =>
     ['session', 'max.session'].map((key) => [`group.${kind}.${key}.timeout.ms`, String(STAY_MS)]),

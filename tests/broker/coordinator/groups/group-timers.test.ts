@@ -1,5 +1,8 @@
 /** Timers that every request of a member postpones. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+
 import { GroupTimers } from '../../../../broker/coordinator/groups/group-timers.ts'
+import { systemClock } from '../../../../common/runtime/clock.ts'
 import { ManualClock } from '../../../support/manual-clock.ts'
 
 let clock: ManualClock
@@ -74,4 +77,23 @@ test('a postponed timer that wakes too late is not set to a negative delay', () 
   late.advance(1000)
   fire()
   expect(delays).toEqual([100, 0])
+})
+
+test('sessions that end together leave turns for other work, which can still renew one', async () => {
+  const inTurn: string[][] = [[]]
+  const all = new GroupTimers(systemClock, (name) => {
+    for (const endMs = performance.now() + 1; performance.now() < endMs;);
+    inTurn.at(-1)!.push(name)
+  })
+  for (let member = 0; member < 100; member++) all.set(`m${member}`, 0)
+  for (const endMs = performance.now() + 2; performance.now() < endMs;);
+  while (inTurn.flat().length < 98) {
+    await nextTurn()
+    if (inTurn.flat().length > 0) all.set('m98', 60_000)
+    if (inTurn.flat().length > 0) all.cancel('m97')
+    inTurn.push([])
+  }
+  all.cancelAll()
+  expect(Math.max(...inTurn.map(({ length }) => length))).toBeLessThan(10)
+  expect(inTurn.flat().slice(-2)).toEqual(['m96', 'm99'])
 })
