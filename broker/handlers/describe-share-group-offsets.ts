@@ -12,8 +12,8 @@ import { countStates, NO_PROGRESS, runsOf, STATE } from '../coordinator/shares/r
 import type { ShareSettings } from '../coordinator/shares/share-settings.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
-import { askLeaders, type LeaderAnswer } from './support/ask-leaders.ts'
-import { answerEach } from './support/long-lists.ts'
+import { askLeaders, type LeaderAnswer, type Question } from './support/ask-leaders.ts'
+import { answerEach, answerTopics, visitEach } from './support/long-lists.ts'
 import { demand, refusal } from './support/rights.ts'
 
 type AskedGroup = RequestOf<typeof DescribeShareGroupOffsets>['groups'][number]
@@ -47,56 +47,50 @@ async function describe({ groupId, topics }: AskedGroup, context: RequestContext
     group?.partition(idOf(name), index) ??
     (begun.has(name) && metadata.image.topics.get(name)?.partitions[index] ? UNTOUCHED : undefined)
   // The leaders count from this progress. With a later one, the lag would leave out a marker twice.
-  const before = new Map(
-    asked.flatMap(({ topicName, partitions }) =>
-      partitions.map((index) => [`${index} ${topicName}`, present(topicName, index)] as const),
-    ),
+  const before = new Map<string, NonNullable<ReturnType<typeof present>>>()
+  const questions: Question[] = []
+  await visitEach(
+    asked
+      .values()
+      .flatMap(({ topicName, partitions }) =>
+        partitions.values().map((index) => [topicName, index] as const),
+      ),
+    ([name, partitionIndex]) => {
+      const stored = present(name, partitionIndex)
+      if (stored === undefined || stored.progress.startOffset < 0) return
+      before.set(`${partitionIndex} ${name}`, stored)
+      const endOffset = stored.progress.startOffset + countStates(stored.progress)
+      const hasLetters = countStates(stored.progress, STATE.deadLettering) > 0
+      questions.push({ name, partitionIndex, timestamp: -1, share: { groupId, endOffset, hasLetters } })
+    },
   )
-  const storedOf = (name: string, index: number) => before.get(`${index} ${name}`)
-  const endOf = await askLeaders(
-    asked.flatMap(({ topicName: name, partitions }) =>
-      partitions.flatMap((partitionIndex) => {
-        const progress = storedOf(name, partitionIndex)?.progress
-        if (progress === undefined || progress.startOffset < 0) return []
-        const endOffset = progress.startOffset + countStates(progress)
-        const hasLetters = countStates(progress, STATE.deadLettering) > 0
-        return { name, partitionIndex, timestamp: -1, share: { groupId, endOffset, hasLetters } }
-      }),
-    ),
-    context,
-  )
+  const endOf = await askLeaders(questions, context)
   const settings = shares.settingsOf(groupId)
-  return {
-    groupId,
-    errorCode: 0,
-    topics: asked.map(({ topicName, partitions }) => {
-      const error = access.allows('describe', 'Topic', topicName)
-        ? undefined
-        : refusal(context, 'describe', 'Topic', topicName)
-      return {
-        topicName,
-        topicId: error ? ZERO_UUID : idOf(topicName),
-        partitions: partitions.map((partitionIndex): Partition => {
-          const blank = {
-            partitionIndex,
-            startOffset: -1,
-            leaderEpoch: 0,
-            errorCode: error?.code ?? 0,
-            errorMessage: error?.text ?? null,
-            isPaused: settings.isPaused,
-            delayMs: settings.delayMs,
-          }
-          const stored = error ? undefined : storedOf(topicName, partitionIndex)
-          if (stored === undefined || stored.progress.startOffset < 0) return blank
-          return {
-            ...blank,
-            leaderEpoch: stored.leaderEpoch,
-            ...summary(stored.progress, endOf(topicName, partitionIndex), settings),
-          }
-        }),
-      }
-    }),
-  }
+  const errors = new Map<string, KafkaError>()
+  await visitEach(asked, ({ topicName }) => {
+    if (!access.allows('describe', 'Topic', topicName))
+      errors.set(topicName, refusal(context, 'describe', 'Topic', topicName))
+  })
+  const lists = asked.values().map(({ topicName, partitions }) => [topicName, partitions] as const)
+  const answers = await answerTopics(context, lists, (name, partitionIndex): Partition => {
+    const error = errors.get(name)
+    const stored = error ? undefined : before.get(`${partitionIndex} ${name}`)
+    return {
+      partitionIndex,
+      startOffset: -1,
+      leaderEpoch: stored?.leaderEpoch ?? 0,
+      errorCode: error?.code ?? 0,
+      errorMessage: error?.text ?? null,
+      isPaused: settings.isPaused,
+      delayMs: settings.delayMs,
+      ...(stored && summary(stored.progress, endOf(name, partitionIndex), settings)),
+    }
+  })
+  const described: Group['topics'][number][] = []
+  await visitEach(answers, ({ name, partitions }) =>
+    described.push({ topicName: name, topicId: errors.has(name) ? ZERO_UUID : idOf(name), partitions }),
+  )
+  return { groupId, errorCode: 0, topics: described }
 }
 
 /** A worker gives a new partition its state at once. */

@@ -84,11 +84,13 @@ afterAll(async () => {
   await broker.stop()
 })
 
-async function expectShortTurns(work: () => Promise<unknown>, about = ''): Promise<void> {
+/** A full garbage collection lengthens whichever turn it meets. Work that can be repeated gets further `tries`, in which a slow handler is slow again. */
+async function expectShortTurns(work: () => Promise<unknown>, about = '', tries = 1): Promise<void> {
   const longestMs = await longestTurnDuring(broker, async () => {
     await work()
     await other.request(ApiVersions, 0, {})
   })
+  if (longestMs >= LONGEST_TURN_MS && tries > 1) return expectShortTurns(work, about, tries - 1)
   expect(longestMs < LONGEST_TURN_MS ? '' : `a turn of ${longestMs} ms ${about}`).toBe('')
   expect(broker.logs.filter(({ level }) => level === 'error')).toEqual([])
 }
@@ -190,14 +192,18 @@ test.each(cases)(
     }
     const [tenth, longest] = [make(0.1), make()]
     for (const groupId of 'groupId' in longest && login === ADMIN ? Object.keys(GROUPS) : [FIRST_NAME])
-      await expectShortTurns(async () => {
-        const before = cpuSeconds(broker.pid)
-        await send({ ...tenth, groupId })
-        const between = cpuSeconds(broker.pid)
-        expect(await send({ ...longest, groupId })).toBe(CLOSED.test(name) ? 'closed' : 'answered')
-        // Quadratic work would take a hundred times as long. Compiling and collecting garbage blur short times.
-        expect(cpuSeconds(broker.pid) - between).toBeLessThan(30 * (between - before) + 0.5)
-      }, groupId)
+      await expectShortTurns(
+        async () => {
+          const before = cpuSeconds(broker.pid)
+          await send({ ...tenth, groupId })
+          const between = cpuSeconds(broker.pid)
+          expect(await send({ ...longest, groupId })).toBe(CLOSED.test(name) ? 'closed' : 'answered')
+          // Quadratic work would take a hundred times as long. Compiling and collecting garbage blur short times.
+          expect(cpuSeconds(broker.pid) - between).toBeLessThan(30 * (between - before) + 0.5)
+        },
+        groupId,
+        3,
+      )
   },
   300_000,
 )

@@ -3,7 +3,7 @@ import { ListOffsets } from '../../../common/protocol/apis/list-offsets.ts'
 import type { DecodedResponse, RequestOf } from '../../../common/protocol/schema.ts'
 import type { RequestContext } from '../context.ts'
 
-type Question = Partial<RequestOf<typeof ListOffsets>['topics'][number]['partitions'][number]> & {
+export type Question = Partial<RequestOf<typeof ListOffsets>['topics'][number]['partitions'][number]> & {
   readonly name: string
   readonly partitionIndex: number
   readonly timestamp: number
