@@ -8,11 +8,11 @@ import { fullName, topicOf } from './names.ts'
 import { isInSnapshot, Progress } from './progress.ts'
 import { ensurePublication, isKeptUp, missingPublication, publicationOf } from './publication.ts'
 import { Session } from './session.ts'
-import { type Context, isInSnapshots, ON_DRIFT } from './settings.ts'
+import { type Context, isInSnapshots, ON_DRIFT, OVERRIDES } from './settings.ts'
 import { Slot } from './slot.ts'
 import { beginSnapshot } from './snapshot.ts'
 import { type Batches, Stream, withProgress } from './stream.ts'
-import { TableStates } from './table-states.ts'
+import { TableStates, UNTIL_SNAPSHOT } from './table-states.ts'
 import { TableTopics } from './table-topics.ts'
 import { checkTopics, type Look, lookAtTables, TableWatch } from './table-watch.ts'
 
@@ -109,6 +109,9 @@ async function* snapshotAndChanges(
       if (start.hasGap || !states.get(table)) watch.adopt(listed, look)
       if (start.hasGap) drift.stale(table, 'may have had changes that the slot has lost', look.lsn)
       states.beginReading(table, 'blocking')
+      // If the snapshot is interrupted, a row that is inserted meanwhile would come as a change too, and no key would show that.
+      if (!stored && !listed.hasKey && settings[OVERRIDES].length === 0)
+        states.update(table, { earlyEnd: UNTIL_SNAPSHOT })
     }
   await watch.start(look)
   await topics.start([...watch.tables], new Catalog(session, context, states))

@@ -11,7 +11,7 @@ import type { Session } from './session.ts'
 import type { Context } from './settings.ts'
 import type { Exported } from './slot.ts'
 import { scanOf, type TableScan } from './table-scan.ts'
-import type { TableStates } from './table-states.ts'
+import { SOME_ROWS, type TableStates } from './table-states.ts'
 
 export interface Snapshot {
   readonly lsn: number
@@ -86,7 +86,13 @@ async function* readTables(
   for (const listed of tables) {
     const name = fullName(listed)
     const state = states.get(name)
-    context.log.info(`The snapshot ${state?.after ? 'continues with' : 'reads'} ${name}.`)
+    const continues = Boolean(state?.after) && state!.after !== SOME_ROWS
+    context.log.info(`The snapshot ${continues ? 'continues with' : 'reads'} ${name}.`)
+    if (state?.after === SOME_ROWS)
+      context.reportLoss(
+        `snapshot of ${name}`,
+        `The snapshot of ${name} was interrupted, and begins again because that table has no key. So its topic has some rows twice, and a reader that counts or appends them must drop the events before this snapshot. A primary key prevents that.`,
+      )
     try {
       const scan = await scanOf(session, catalog, context, listed, state)
       for await (const rows of scan.rows()) {
@@ -94,7 +100,7 @@ async function* readTables(
         count += rows.length
         if (held?.scan !== scan) {
           if (held) yield lastOf(held, held.mark === 'first' ? 'first' : 'last_in_data_collection')
-          const mark = state?.after ? 'true' : listed === tables[0] ? 'first' : 'first_in_data_collection'
+          const mark = continues ? 'true' : listed === tables[0] ? 'first' : 'first_in_data_collection'
           held = { scan, row: rows.shift()!, mark }
           if (rows.length === 0) continue
         }
@@ -102,6 +108,7 @@ async function* readTables(
         held = { scan, row: rows.at(-1)!, mark: 'true' }
         const records = ready.map((row, index) => read(scan, row, index === 0 ? mark : 'true'))
         if (scan.key.length > 0) states.update(name, { after: scan.placeOf(ready.at(-1)!) })
+        else if (!listed.hasKey) states.update(name, { after: SOME_ROWS })
         yield records
       }
       if (held?.scan === scan) continue

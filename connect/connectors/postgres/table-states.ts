@@ -63,6 +63,8 @@ export function markOf({ swept, topicId }: TableState): TopicMark {
 const EMPTIED = ' emptied'
 /** In place of a filter: the snapshot only brings a new column into the topic. */
 export const ONE_ROW = 'false /* one row */'
+/** In place of `after`: rows are sent, but they have no order. */
+export const SOME_ROWS = '[]'
 /** In place of `earlyEnd`: the table's blocking snapshot has all earlier changes. */
 export const UNTIL_SNAPSHOT = Number.MAX_SAFE_INTEGER
 const WHOLE_TOPIC = { isWhole: true, topicId: null }

@@ -176,6 +176,36 @@ await describeWith(postgres, 'change capture', (programs) => {
     expect(await server.query('SELECT FROM pg_replication_slots WHERE temporary')).toEqual([])
   })
 
+  describe('an interrupted snapshot of a table without a key', () => {
+    beforeEach(() =>
+      db.query('CREATE TABLE u AS SELECT generate_series(11, 13) AS id; ALTER TABLE u REPLICA IDENTITY FULL'),
+    )
+
+    test('has each row once if it had not reached that table', async () => {
+      await db.query('INSERT INTO t VALUES (1), (2)')
+      const first = start()
+      expect(await first.take(1)).toEqual(['r 1'])
+      await stop(first)
+      await db.query('INSERT INTO u VALUES (14)')
+      const second = await start({}, first.positions).streaming()
+      await db.query('INSERT INTO u VALUES (15)')
+      expect(await second.take(6)).toEqual(['r 2', 'r 11', 'r 12', 'r 13', 'r 14', 'c 15'])
+      expect([...second.context.flags.values()]).toEqual([])
+    })
+
+    test('deletes the rows that it has sent, and reports that the others come again', async () => {
+      const first = start()
+      expect(await first.take(2)).toEqual(['r 11', 'r 12'])
+      await stop(first)
+      await db.query('DELETE FROM u WHERE id = 11')
+      const second = await start({}, first.positions).streaming()
+      expect(await second.take(4)).toEqual(['d 11', 'tombstone', 'r 12', 'r 13'])
+      expect([...second.context.flags.values()]).toEqual([
+        expect.stringContaining('public.u was interrupted'),
+      ])
+    })
+  })
+
   test('the slot moves only to stored offsets, and also while only another database changes', async () => {
     const task = await start().streaming()
     const began = await valueOf('pg_current_wal_lsn()')

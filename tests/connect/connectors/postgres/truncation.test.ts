@@ -440,7 +440,10 @@ await describeWith(postgres, 'a TRUNCATE', (programs) => {
     const [, words] = /run kafka-configs (.*), and restart the task/.exec(trace!)!
     await execa('bin/kafka-configs.sh', words!.replace('BROKER', scene.bootstrap).split(' '))
     await rest.call('POST', `/connectors/${name}/tasks/0/restart`)
-    expect(await scene.values(topic, 2)).toHaveLength(2)
+    // A standalone worker may write a row twice if the task restarts.
+    expect((await scene.values(topic, 2)).slice(0, 2)).toEqual(
+      Array(2).fill(expect.stringContaining('"op":"r"')),
+    )
   }, 120_000)
 
   test('that leaves rows stops no sink that keeps a history, and gives it no record', async () => {
