@@ -35,7 +35,7 @@ export function partitionProblems(image: Counted & Pick<MetadataImage, 'brokers'
   ]
 }
 
-/** Once such a replica is back, it takes over or reports `records-lost` itself. */
+/** Once such a replica is back, it takes over or reports its records itself. */
 function passedOverProblems({ topics }: Counted): Problem[] {
   const those = [...topics.values()].flatMap(({ name: topic, partitions }) =>
     partitions.flatMap(({ index, replicas, passedOver = [] }) => {
@@ -44,11 +44,14 @@ function passedOverProblems({ topics }: Counted): Problem[] {
     }),
   )
   if (those.length === 0) return []
-  const what = 'may lack acknowledged records after an unclean election'
+  const what = 'may lack acknowledged records'
   return [
     {
       kind: 'unclean-election',
       severity: 'warning',
+      cause:
+        'the leader was elected while that replica was away: by an unclean election, or alone after a power cut.',
+      why: "after an unclean election, records may be lost. After a power cut, that holds only if the leader's disk has lost synced records.",
       ...ofPartitions(those, what, ({ away }) => `broker ${away.join(' or ')} may have them`),
       ...say(
         'keep the disk of that broker, and start it again if you can: see docs/runbooks/restore-one-disk.md, "the leader lacks acknowledged records". ' +
