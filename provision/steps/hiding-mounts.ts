@@ -62,6 +62,8 @@ export function hidingProblems(node: NamedNode, mounts: readonly OwnMount[] = []
           ? `Or, to let the broker begin again on that volume, move them to ${point}.old: ${moveAside}`
           : TO_MOVE
       const uncover = onHost(`systemctl stop ${units.join(' ')}`, `umount --lazy ${point}`, ...switchOff)
+      // If the other members are hidden too, this one would wait for a majority in vain. A start of all names them at once.
+      const start = `${PROVISION} start${units.includes(QUORUM_UNIT) ? '' : ` --node ${node.id}`}`
       return [
         {
           ...common,
@@ -69,7 +71,7 @@ export function hidingProblems(node: NamedNode, mounts: readonly OwnMount[] = []
           text: mount.isOlder
             ? `${volume} has an older copy of the records, and hides the current ones below it`
             : `${volume} has no ${data}, and hides ${below === 'unknown' ? 'any that lie' : 'those'} below it`,
-          ...fix`unmount it, and switch that mount off: [[${uncover} && ${PROVISION} start --node ${node.id}]]. ${otherwise}`,
+          ...fix`unmount it, and switch that mount off: [[${uncover} && ${start}]]. ${otherwise}`,
         },
       ]
     }

@@ -89,7 +89,10 @@ test.each(['some', 'unknown'] as const)(
 test('a stopped member is not to be started while a volume hides its data', () => {
   const ownMounts = [{ ...OVER_RECORDS, unit: QUORUM_UNIT, point: '/home/kafka/quorum' }] as const
   const stopped = host({ ownMounts }, { [QUORUM_UNIT]: unit({ active: 'inactive', sub: 'dead' }) })
-  expect(diagnose(facts(stopped)).map(({ kind }) => kind)).toEqual(['data-hidden'])
+  // The other members may be hidden too, so the advice starts no single node.
+  expect(diagnose(facts(stopped))).toMatchObject([
+    { kind: 'data-hidden', command: expect.stringContaining('&& npm run provision -- start. ') },
+  ])
 })
 
 test.each([
