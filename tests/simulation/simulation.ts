@@ -210,6 +210,10 @@ export class Simulation extends Cluster {
     await this.#finishGroupsAndCopies()
     if (this.#rot) await world.until(this.#rot.repaired(), RECOVERY_LIMIT_MS, 'all damage is repaired')
     await world.until(this.recovered(), RECOVERY_LIMIT_MS, 'all replicas in sync at the end')
+    // A disk that failed without a reboot may have lost unsynced records, which an in-sync replica copies again.
+    const isComplete = (): boolean =>
+      this.quorum.image.brokers.values().every(({ incompleteReplicas }) => !incompleteReplicas?.size)
+    await world.until(this.poll(isComplete), RECOVERY_LIMIT_MS, 'all replicas are complete')
     await world.until(this.#checkEnd(), RECOVERY_LIMIT_MS, 'everything is read once more')
     await this.#backup?.checkEnd()
     await this.#checkOtherLeaders()
