@@ -23,6 +23,8 @@ export const SUPERSEDED = '__brokerkit.superseded'
 export interface ColumnPast {
   /** Its former names. */
   readonly names?: readonly string[] | undefined
+  /** A column that was dropped had its name. */
+  readonly isReused?: true | undefined
   /** The value that the rows got when it was added, as JsonConverter writes it. Absent unless that is known, and was the same for all. */
   readonly json?: string | undefined
   /** For a decimal in `json`. */

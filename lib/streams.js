@@ -706,7 +706,13 @@ function newestColumnsOf({ value: bytes2, headers }, serde) {
   function columnOf(name, standIn, read2) {
     const past = pasts.get(name);
     const older = past?.json === void 0 ? void 0 : read2(parse(past.json), past.scale);
-    return { name, formerNames: past?.names ?? [], older: !past && standIn === null ? null : older, standIn };
+    return {
+      name,
+      formerNames: past?.names ?? [],
+      isReused: past?.isReused === true,
+      older: !past && standIn === null ? null : older,
+      standIn
+    };
   }
   const members = (serde?.schemas?.membersOf?.(bytes2, "after") ?? []).map(
     ([name, meaning, absent]) => columnOf(
@@ -778,9 +784,8 @@ function fieldOf(schema, name) {
   return schema?.fields?.find(({ field }) => field === name);
 }
 function columnsOf(row, schema, members = []) {
-  const columns = new Map(
-    Object.entries(row).map(([name, value]) => [name, plain(value, fieldOf(schema, name))])
-  );
+  const columns = new Map(members.map(([name]) => [name, null]));
+  for (const [name, value] of Object.entries(row)) columns.set(name, plain(value, fieldOf(schema, name)));
   for (const [name, meaning] of members) columns.set(name, valueOf(columns.get(name) ?? null, meaning));
   return Object.fromEntries(columns);
 }
@@ -1132,7 +1137,8 @@ function withAllColumns(newest, next, isStream) {
       const known = newest.get(topic);
       const isEarlier = known?.last.every((one) => one.partition !== partition || one.offset >= offset);
       const lacks = ({ name }) => !Object.hasOwn(row, name);
-      if (row && isEarlier && known.columns.some(lacks)) {
+      const mayDiffer = (one) => lacks(one) || one.isReused || one.formerNames.length > 0;
+      if (row && isEarlier && known.columns.some(mayDiffer)) {
         fill(row, known, isStream);
         if (isStream)
           for (const { name } of known.columns.filter(lacks))
@@ -1148,13 +1154,20 @@ function fill(row, { columns, dropped }, isStream) {
     own,
     columns.map(({ name }) => name)
   );
-  const unmatched = new Set(own);
-  for (const { name, formerNames, older, standIn } of columns) {
+  const [sent, unmatched] = [{ ...row }, new Set(own)];
+  let lastPlace = -1;
+  for (const { name, formerNames, isReused, older, standIn } of columns) {
+    if (isReused && own.indexOf(name) < lastPlace) unmatched.delete(name);
+    const names = [name, ...formerNames];
     const isNew = !unmatched.has(own.at(-1));
-    const source = [name, ...formerNames, byPlace.get(name)].find((one) => unmatched.delete(one));
+    const noted = own.find((one) => names.includes(one) && unmatched.has(one));
+    const source = [noted, byPlace.get(name)].find((one) => unmatched.delete(one));
+    if (source !== void 0) lastPlace = own.indexOf(source);
     const added = isStream || older !== void 0 ? older : standIn;
-    const value = source === void 0 ? isNew ? added : void 0 : row[source];
-    if (value !== void 0 && !Object.hasOwn(row, name)) row[name] = structuredClone(value);
+    const value = source === void 0 ? isNew ? added : void 0 : sent[source];
+    if (source === name) continue;
+    if (value === void 0) delete row[name];
+    else row[name] = structuredClone(value);
   }
 }
 function renamesOf(before, now) {

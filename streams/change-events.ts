@@ -106,6 +106,8 @@ export interface NewestColumns {
   readonly columns: readonly {
     readonly name: string
     readonly formerNames: readonly string[]
+    /** A column that was dropped had its name. */
+    readonly isReused: boolean
     /** What the rows got when the column was added, if that is known. */
     readonly older: unknown
     /** A value of its type: the default of its schema, or null if it is nullable. A computed default appears there as zero. */
@@ -125,7 +127,13 @@ export function newestColumnsOf(
   function columnOf(name: string, standIn: unknown, read: (value: unknown, scale?: number) => unknown) {
     const past = pasts.get(name)
     const older = past?.json === undefined ? undefined : read(parse(past.json), past.scale)
-    return { name, formerNames: past?.names ?? [], older: !past && standIn === null ? null : older, standIn }
+    return {
+      name,
+      formerNames: past?.names ?? [],
+      isReused: past?.isReused === true,
+      older: !past && standIn === null ? null : older,
+      standIn,
+    }
   }
   const members = (serde?.schemas?.membersOf?.(bytes, 'after') ?? []).map(([name, meaning, absent]) =>
     columnOf(
@@ -210,9 +218,9 @@ function fieldOf(schema: Schema | undefined, name: string): Schema | undefined {
 
 /** `members` come from a registry's schema. They also have the columns that Protobuf leaves out because they are null. */
 function columnsOf(row: Fields, schema: Schema | undefined, members: Members = []): Fields {
-  const columns = new Map(
-    Object.entries(row).map(([name, value]) => [name, plain(value, fieldOf(schema, name))]),
-  )
+  // The order of the columns shows which of two with one name a row has.
+  const columns = new Map<string, unknown>(members.map(([name]) => [name, null]))
+  for (const [name, value] of Object.entries(row)) columns.set(name, plain(value, fieldOf(schema, name)))
   for (const [name, meaning] of members) columns.set(name, valueOf(columns.get(name) ?? null, meaning))
   return Object.fromEntries(columns)
 }

@@ -5,6 +5,8 @@ import type { Place } from '../errors.ts'
 import { IS_NEW } from './column-types.ts'
 import type { Operator } from './flow.ts'
 
+type Column = NewestColumns['columns'][number]
+
 /** For each topic: its last records at startup, and the columns of the newest one. */
 export type Newest = Map<string, NewestColumns & { readonly last: readonly Place[] }>
 
@@ -18,7 +20,8 @@ export function withAllColumns(newest: Newest, next: Operator, isStream: boolean
       // A later row lacks a column only because it was dropped.
       const isEarlier = known?.last.every((one) => one.partition !== partition || one.offset >= offset)
       const lacks = ({ name }: { name: string }): boolean => !Object.hasOwn(row!, name)
-      if (row && isEarlier && known!.columns.some(lacks)) {
+      const mayDiffer = (one: Column): boolean => lacks(one) || one.isReused || one.formerNames.length > 0
+      if (row && isEarlier && known!.columns.some(mayDiffer)) {
         fill(row, known!, isStream)
         if (isStream)
           for (const { name } of known!.columns.filter(lacks))
@@ -35,15 +38,23 @@ function fill(row: Fields, { columns, dropped }: NewestColumns, isStream: boolea
     own,
     columns.map(({ name }) => name),
   )
-  const unmatched = new Set(own)
-  for (const { name, formerNames, older, standIn } of columns) {
-    // Postgres adds columns only at the end. The row may have any other column under a name that nobody has noted.
+  const [sent, unmatched] = [{ ...row }, new Set(own)]
+  let lastPlace = -1
+  for (const { name, formerNames, isReused, older, standIn } of columns) {
+    // Postgres adds columns only at the end, and never moves one. So of two names that the column has had, the first in the row is its own.
+    if (isReused && own.indexOf(name) < lastPlace) unmatched.delete(name)
+    const names = [name, ...formerNames]
+    // The row may have any other column under a name that nobody has noted.
     const isNew = !unmatched.has(own.at(-1)!)
-    const source = [name, ...formerNames, byPlace.get(name)].find((one) => unmatched.delete(one!))
+    const noted = own.find((one) => names.includes(one) && unmatched.has(one))
+    const source = [noted, byPlace.get(name)].find((one) => unmatched.delete(one!))
+    if (source !== undefined) lastPlace = own.indexOf(source)
     // A table gets the true value when the connector reads the row again. Its functions must not fail before that.
     const added = isStream || older !== undefined ? older : standIn
-    const value = source === undefined ? (isNew ? added : undefined) : row[source]
-    if (value !== undefined && !Object.hasOwn(row, name)) row[name] = structuredClone(value)
+    const value = source === undefined ? (isNew ? added : undefined) : sent[source]
+    if (source === name) continue
+    if (value === undefined) delete row[name]
+    else row[name] = structuredClone(value)
   }
 }
 

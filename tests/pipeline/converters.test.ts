@@ -156,6 +156,11 @@ await describeWith(postgres, 'a captured row', (programs) => {
     ],
     ['rewritten', 'ALTER TABLE $ ADD n int; ALTER TABLE $ ALTER n TYPE bigint USING amount', {}],
     [
+      'name_reused',
+      'ALTER TABLE $ RENAME amount TO old; ALTER TABLE $ ADD amount int DEFAULT 3',
+      { old: 10, amount: 3 },
+    ],
+    [
       'replaced',
       'ALTER TABLE $ DROP amount, ADD n int NOT NULL DEFAULT 3, ADD memo text',
       { n: 3, memo: null },

@@ -37,9 +37,10 @@ export function pastHeaderOf(
   for (const { name, schema, column, older } of fields) {
     const names = column.formerNames?.length ? column.formerNames.map(fieldNameOf) : undefined
     const isPlain = older === null && schema.optional && schema.default === undefined
-    if (!names && (isPlain || column.older === undefined)) continue
+    const isReused = dropped.includes(column.name) || undefined
+    if (!names && !isReused && (isPlain || column.older === undefined)) continue
     const json = older === undefined ? undefined : older === null ? 'null' : jsonText(older, schema)
-    entries.set(name, { names, json, scale: decimalScaleOf(schema) })
+    entries.set(name, { names, isReused, json, scale: decimalScaleOf(schema) })
   }
   return entries.size > 0 ? JSON.stringify(Object.fromEntries(entries)) : undefined
 }

@@ -18,6 +18,8 @@ export interface NewestColumns {
     readonly columns: readonly {
         readonly name: string;
         readonly formerNames: readonly string[];
+        /** A column that was dropped had its name. */
+        readonly isReused: boolean;
         /** What the rows got when the column was added, if that is known. */
         readonly older: unknown;
         /** A value of its type: the default of its schema, or null if it is nullable. A computed default appears there as zero. */
