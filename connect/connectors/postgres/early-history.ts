@@ -8,12 +8,13 @@ import { escapeIdentifier } from 'pg'
 
 import { addsGenerated, type ListedTable } from './catalog.ts'
 import type { Changes } from './changes.ts'
+import { type Attribute, EarlyColumns, type EarlyRow } from './early-columns.ts'
 import { newRowOf, type Relation, type Row, type RowChange } from './pgoutput.ts'
 import type { Session } from './session.ts'
 import type { Context } from './settings.ts'
 import { fromOf } from './table-scan.ts'
 import type { Table } from './table.ts'
-import { changeOf, type DecodedChange, type Entry } from './test-decoding.ts'
+import { changeOf, type Entry, type TableEntry } from './test-decoding.ts'
 
 /** A table that is older than the slot's WAL may be huge. With more rows than this, it counts as one that had rows before. */
 const MAX_OLD_ROWS = 10_000
@@ -39,7 +40,9 @@ const FACTS = `
       OR EXISTS (SELECT FROM pg_attribute WHERE attrelid = $1 AND attisdropped)
       OR EXISTS (SELECT FROM pg_enum e JOIN pg_type t ON t.oid = enumtypid
         WHERE age(e.xmin) <= age(creator) AND NOT (e.xmin = t.xmin AND e.cmin = t.cmin)) AS "isAltered",
-    (SELECT json_object_agg(attname, format_type(atttypid, NULL)) FROM pg_attribute WHERE attrelid = $1 AND attgenerated <> 'v') AS types,
+    (SELECT coalesce(json_agg(json_build_object('name', CASE WHEN NOT attisdropped THEN attname END, 'type', format_type(atttypid, NULL),
+        'isVirtual', attgenerated = 'v', 'missing', (attmissingval::text::text[])[1]) ORDER BY attnum), '[]')
+      FROM pg_attribute WHERE attrelid = $1 AND attnum > 0) AS attributes,
     (SELECT coalesce(json_agg(json_build_object('name', attname, 'type', atttypid::int8, 'modifier', atttypmod, 'isIdentity', relreplident = 'f' OR EXISTS (
         SELECT FROM pg_index WHERE indrelid = $1 AND attnum = ANY(indkey[:indnkeyatts - 1]) AND (indisreplident OR indisprimary AND relreplident = 'd'))) ORDER BY attnum), '[]')
       FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped AND attgenerated = '') AS columns
@@ -58,7 +61,7 @@ interface Facts extends Pick<Relation, 'identity' | 'columns'> {
   readonly isOld: boolean
   /** Values may have changed without events. */
   readonly isAltered: boolean
-  readonly types: Readonly<Record<string, string>>
+  readonly attributes: readonly Attribute[]
 }
 
 /** The table's rows at one moment. */
@@ -78,6 +81,10 @@ export interface Verdict {
   readonly hasRows: boolean
   /** Whether they also give all values. */
   readonly isComplete: boolean
+  /** Whether changes that may be the table's own get no event, although nobody has asked for that. */
+  readonly lacksEvents: boolean
+  /** The columns whose earlier values the events cannot have. */
+  readonly lost: readonly string[]
 }
 
 export class EarlyHistory {
@@ -85,6 +92,7 @@ export class EarlyHistory {
   readonly table: Table
   readonly #facts: Facts
   readonly #view: View
+  readonly #columns: EarlyColumns
   /** By the name of the table or partition. */
   readonly #sums = new Map<string, bigint>()
   /** Maps each migration whose commit has not come yet to the number of changes that it may follow. */
@@ -95,6 +103,9 @@ export class EarlyHistory {
   #certain = 0
   #isEmpty = true
   #isAltered = false
+  /** The first change that is the table's own, as far as its name shows, and that no TRUNCATE has taken back. */
+  #firstOwn = Infinity
+  readonly #lost = new Set<string>()
 
   /** Call it while no migration can change the table. */
   static async of(
@@ -114,14 +125,27 @@ export class EarlyHistory {
         txid_snapshot_xmax(txid_current_snapshot())::float8 AS next, ARRAY(SELECT txid_snapshot_xip(txid_current_snapshot())::float8) AS open
       FROM (SELECT array_to_string(ARRAY[${list.join()}]::text[], ' ') AS key FROM ${fromOf(listed)} LIMIT ${isOld ? MAX_OLD_ROWS : 'ALL'}) keys`)
     const [end] = await session.query<{ lsn: number }>(END)
-    return new EarlyHistory(oid, table, facts, { ...view!, end: end!.lsn })
+    return new EarlyHistory(
+      oid,
+      table,
+      facts,
+      { ...view!, end: end!.lsn },
+      table.columns.some(({ hiding }) => hiding && (hiding.isExcluded || hiding.rule >= 0)),
+    )
   }
 
-  private constructor(oid: number, table: Table, facts: Facts, view: View) {
+  private constructor(oid: number, table: Table, facts: Facts, view: View, hidesColumns: boolean) {
     this.oid = oid
     this.table = table
     this.#facts = facts
     this.#view = view
+    // A partition may have another order of columns. A row of a former table must not bring a hidden value under another name.
+    const goesByPlace = facts.names.length === 1 && !hidesColumns
+    this.#columns = new EarlyColumns(
+      table.columns.map(({ name }) => name),
+      facts.attributes,
+      goesByPlace,
+    )
     this.#migrations = new Map(facts.migrations.map((txId) => [txId, 0]))
   }
 
@@ -139,7 +163,9 @@ export class EarlyHistory {
     const hasRows = this.#sums.values().reduce((all, sum) => all + sum, 0n) === BigInt(this.#view.sum)
     const isAltered = this.table.hasKey && (this.#isAltered || this.#facts.isAltered)
     const skipped = Math.max(this.#start, ...(hasRows ? [] : [this.#certain, ...this.#migrations.values()]))
-    return { skipped, hasRows, isComplete: hasRows && !isAltered }
+    // Without a key, the table then begins with its snapshot.
+    const lacksEvents = hasRows || this.table.hasKey ? this.#firstOwn <= skipped : this.#firstOwn < Infinity
+    return { skipped, hasRows, isComplete: hasRows && !isAltered, lacksEvents, lost: [...this.#lost] }
   }
 
   /** Takes the beginning and the end of each transaction, and the table's changes. Unless `deletesTruncated`, truncated rows get no events. */
@@ -147,20 +173,22 @@ export class EarlyHistory {
     const [{ txId, number }, { next, open }] = [entry, this.#view]
     if (distance(txId, next) >= 0 || open.some((other) => distance(txId, other) === 0)) return
     if (entry.kind === 'BEGIN') {
-      if (txId === this.#facts.first) this.#startAfter(number)
+      if (txId === this.#facts.first) this.#startAnew(number)
     } else if (entry.kind === 'COMMIT') {
       // A migration under a savepoint has an id that the WAL does not show. Its transaction has a lower one.
       for (const id of this.#migrations.keys()) if (distance(txId, id) < 0) this.#migrations.set(id, number)
       if (this.#migrations.delete(txId)) this.#certain = number
     } else if (entry.kind === 'TRUNCATE') {
       for (const name of entry.names) this.#sums.delete(name)
-      if (!deletesTruncated || this.#isEmpty) this.#startAfter(number)
+      if (!deletesTruncated || this.#isEmpty) this.#startAnew(number)
       // The rows of the other partitions get deletes too.
       this.#isAltered ||= this.#sums.size > 0
     } else {
-      const [name, read] = [entry.names[0]!, this.read(entry.text)]
+      this.#firstOwn = Math.min(this.#firstOwn, number)
+      const [name, read] = [entry.names[0]!, this.read(entry, true)]
       if (!read) return this.#startAfter(number)
-      const { change, isAltered } = read
+      const { change, isAltered, lost } = read
+      for (const column of lost) this.#lost.add(column)
       const [after, before] = [newRowOf(change), change.before]
       const gone = change.kind === 'INSERT' ? undefined : (before ?? after)
       this.#sums.set(name, (this.#sums.get(name) ?? 0n) + this.#hashOf(after) - this.#hashOf(gone))
@@ -169,26 +197,36 @@ export class EarlyHistory {
     }
   }
 
-  /** The change in today's columns, unless it lacks its key. `unknown` has the columns that were added or altered since. */
-  read(text: string): { change: RowChange; unknown: number[]; isAltered: boolean } | undefined {
-    const [decoded, { types }, { columns }] = [changeOf(text), this.#facts, this.table]
+  /** The change in today's columns, unless it lacks its key. */
+  read(
+    { text, number }: TableEntry,
+    isFirstReading = false,
+  ): (Omit<EarlyRow, 'row'> & { change: RowChange }) | undefined {
+    const decoded = changeOf(text)
     if (!decoded) return undefined
-    const has = (cells: DecodedChange['after'], name: string): boolean =>
-      name in types && cells?.get(name)?.type === types[name]
-    const rowOf = (cells: DecodedChange['after']): Row | undefined =>
-      cells && columns.map(({ name }) => (has(cells, name) ? cells.get(name)!.text : null))
-    const { kind, before, after } = decoded
-    const change = { kind, oid: this.oid, before: rowOf(before), after: rowOf(after) }
-    const hasKey = (cells: DecodedChange['after']): boolean =>
-      !cells || this.table.identityColumns.every((at) => has(cells, columns[at]!.name))
+    if (isFirstReading && decoded.after) this.#columns.note(number, decoded.after)
+    const before = decoded.before && this.#columns.rowOf(decoded.before, number, true)
+    const after = decoded.after && this.#columns.rowOf(decoded.after, number, false)
+    const hasKey = (one: EarlyRow | undefined): boolean =>
+      !one || this.table.identityColumns.every((at) => !one.unknown.includes(at))
+    const { kind } = decoded
     if (this.table.hasKey ? !hasKey(before) || !hasKey(after) : kind === 'UPDATE' && !before) return undefined
-    const unknown = columns.flatMap(({ name }, at) => (!after || has(after, name) ? [] : at))
-    const order = columns.filter(({ isGenerated }) => !isGenerated).map(({ name }) => name)
-    const isMoved = after?.keys().some((name) => order.includes(name) && name !== order.shift()) ?? false
-    return { change, unknown, isAltered: unknown.length > 0 || isMoved }
+    const { unknown = [], lost = [], isAltered = false } = after ?? {}
+    return {
+      change: { kind, oid: this.oid, before: before?.row, after: after?.row },
+      unknown,
+      lost,
+      isAltered,
+    }
+  }
+
+  #startAnew(number: number): void {
+    this.#startAfter(number)
+    this.#firstOwn = Infinity
   }
 
   #startAfter(number: number): void {
+    this.#lost.clear()
     this.#start = number
     this.#sums.clear()
     this.#isEmpty = true

@@ -150,10 +150,19 @@ export class EarlyRows {
   }
 
   /** A table that may have had events continues after them. The stream has left it out meanwhile. */
-  #plan(of: Table, { skipped, hasRows, isComplete }: Verdict, end: number): void {
+  #plan(of: Table, { skipped, hasRows, isComplete, lacksEvents, lost }: Verdict, end: number): void {
     const [{ states }, table] = [this.#parts, fullName(of)]
     const { earlyEnd, read } = states.get(table)!
     if (earlyEnd !== null) return states.update(table, { earlyEnd: end })
+    const lacks = [
+      ...(lacksEvents ? ['changes from before a migration of its name or key'] : []),
+      ...(lost.length > 0 ? [`the values that ${lost.join(', ')} had before a migration`] : []),
+    ]
+    if (lacks.length > 0)
+      this.#context.reportLoss(
+        `first changes of ${table}`,
+        `The new table ${table} was altered before the task had published it. So its events may lack ${lacks.join(', and ')}. Copies get the present rows. To get each change of such a table, add it to the publication in the transaction that creates it.`,
+      )
     if (!hasRows && !of.hasKey && read) return this.#beginWithSnapshot(table, false)
     states.update(table, { early: skipped, earlyEnd: end, ...(isComplete && { lacks: null }) })
     if (isComplete) states.endReading(table)
@@ -170,10 +179,11 @@ export class EarlyRows {
       byNameOf(histories),
       commits,
     )) {
-      const steps = found.flatMap(([history, { kind, text, number, lsn }]) => {
+      const steps = found.flatMap(([history, entry]) => {
+        const { kind, number, lsn } = entry
         const { table } = history
         if (number <= states.get(fullName(table))!.early! || commit.lsn > history.end) return []
-        const read = kind === 'ROW' ? history.read(text) : undefined
+        const read = kind === 'ROW' ? history.read(entry) : undefined
         if (kind === 'ROW' && !read) return []
         return { table, number, lsn, change: read && { ...read.change, lsn }, unknown: read?.unknown ?? [] }
       })

@@ -357,7 +357,7 @@ export class TableWatch {
     const table = fullName(listed)
     const [state, stale] = [this.#states.get(table), this.#whyTopicIsStale(listed, shape)]
     const isYoung = listed.oid > this.#states.highestOid
-    const isKnown = (state && !isYoung) || this.#states.all().some(([, { oid }]) => oid === listed.oid)
+    const isKnown = this.#states.all().some(([, { oid }]) => oid === listed.oid)
     this.adopt(listed, look)
     if (stale) this.#drift.stale(table, stale, look.lsn)
     const hasOnlyEvents =

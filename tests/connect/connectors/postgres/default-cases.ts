@@ -507,7 +507,7 @@ export function defaultCases(serverOf: () => PostgresServer): void {
         `${KEYLESS.replaceAll(' u ', ' next ')}; INSERT INTO next VALUES (1); COMMIT; ALTER TABLE next RENAME TO u`,
         'r 1,null|r 8,null',
       ],
-    ])('the events of a new table give its rows, if it %s', async (_, sql, expected) => {
+    ])('the events of a new table give its rows, if it %s', async (what, sql, expected) => {
       await db.query(
         'CREATE TABLE old (id int PRIMARY KEY, n int); CREATE TABLE filled (LIKE old INCLUDING ALL); INSERT INTO filled VALUES (1)',
       )
@@ -516,7 +516,47 @@ export function defaultCases(serverOf: () => PostgresServer): void {
         ONLY_U,
       )
       const events = (await caughtUp(task)).filter((event) => event !== 'tombstone')
-      expect([events.join('|'), flagsOf(task)]).toEqual([expected, ''])
+      const lacksEvents = /savepoint|replaced|other keys|after a delete|no key, and was renamed/.test(what)
+      expect([events.join('|'), flagsOf(task)]).toEqual([
+        expected,
+        lacksEvents ? expect.stringContaining('may lack changes from before a migration') : '',
+      ])
+    })
+
+    test.each<[sql: string, events: string, report?: string, more?: Properties]>([
+      ['ALTER TABLE u ALTER n TYPE numeric(9, 2)', 'c 1,7.00|d 1,null'],
+      ['ALTER TABLE u ALTER n TYPE text, ALTER id TYPE bigint', 'c 1,7|d 1,null'],
+      ['ALTER TABLE u RENAME n TO m; ALTER TABLE u RENAME id TO n', 'c 1,7|d 1,null'],
+      ['ALTER TABLE u ADD m int NOT NULL DEFAULT 3, ADD o int', 'c 1,7,3,null|d 1,null,3,null'],
+      ['ALTER TABLE u ALTER n TYPE bool USING n > 0', 'c 1,null|d 1,null', 'the values that n had'],
+      ['ALTER TABLE u DROP n, ADD m int', 'c 1,null|d 1,null', 'the values that m had'],
+      [
+        'ALTER TABLE u RENAME n TO m; ALTER TABLE u ADD secret int',
+        'c 1,null|d 1,null',
+        'the values that m',
+        { 'column.exclude.list': '.*secret' },
+      ],
+    ])(
+      'a short-lived row of a new table keeps its values, or the task says so: %s',
+      async (...[sql, expected, report, more]) => {
+        const task = await after(`${KEYED}; INSERT INTO u VALUES (1, 7); DELETE FROM u; ${sql}`, more)
+        const events = (await caughtUp(task)).filter((event) => event !== 'tombstone')
+        expect([events.join('|'), flagsOf(task)]).toEqual([
+          expected,
+          report ? expect.stringContaining(report) : '',
+        ])
+      },
+    )
+
+    test('a table that replaces another one has its early rows, also if a look has seen it unpublished', async () => {
+      await db.query(KEYED)
+      const task = await after(`DROP TABLE u; CREATE TABLE u (id int, n int)`)
+      await pass(task)
+      await db.query('ALTER TABLE u ADD PRIMARY KEY (id); INSERT INTO u VALUES (1, 1); DELETE FROM u')
+      await task.until(() =>
+        task.positions.some(({ partition, offset }) => partition['table'] === 'public.u' && offset['oid']),
+      )
+      expect((await caughtUp(task)).join('|')).toBe('c 1,1|d 1,null|tombstone')
     })
 
     test('a row of a new table without a key comes once, if it is written just before the snapshot', async () => {
