@@ -83,6 +83,8 @@ export interface Verdict {
   readonly isComplete: boolean
   /** Whether changes that may be the table's own get no event, although nobody has asked for that. */
   readonly lacksEvents: boolean
+  /** Whether another table with its name has had changes. */
+  readonly hasForerunner: boolean
   /** The columns whose earlier values the events cannot have. */
   readonly lost: readonly string[]
 }
@@ -105,6 +107,7 @@ export class EarlyHistory {
   #isAltered = false
   /** The first change that is the table's own, as far as its name shows, and that no TRUNCATE has taken back. */
   #firstOwn = Infinity
+  #hasForerunner = false
   readonly #lost = new Set<string>()
 
   /** Call it while no migration can change the table. */
@@ -165,7 +168,14 @@ export class EarlyHistory {
     const skipped = Math.max(this.#start, ...(hasRows ? [] : [this.#certain, ...this.#migrations.values()]))
     // Without a key, the table then begins with its snapshot.
     const lacksEvents = hasRows || this.table.hasKey ? this.#firstOwn <= skipped : this.#firstOwn < Infinity
-    return { skipped, hasRows, isComplete: hasRows && !isAltered, lacksEvents, lost: [...this.#lost] }
+    return {
+      skipped,
+      hasRows,
+      isComplete: hasRows && !isAltered,
+      lacksEvents,
+      hasForerunner: this.#hasForerunner,
+      lost: [...this.#lost],
+    }
   }
 
   /** Takes the beginning and the end of each transaction, and the table's changes. Unless `deletesTruncated`, truncated rows get no events. */
@@ -173,7 +183,9 @@ export class EarlyHistory {
     const [{ txId, number }, { next, open }] = [entry, this.#view]
     if (distance(txId, next) >= 0 || open.some((other) => distance(txId, other) === 0)) return
     if (entry.kind === 'BEGIN') {
-      if (txId === this.#facts.first) this.#startAnew(number)
+      if (txId !== this.#facts.first) return
+      this.#hasForerunner = this.#firstOwn < Infinity
+      this.#startAnew(number)
     } else if (entry.kind === 'COMMIT') {
       // A migration under a savepoint has an id that the WAL does not show. Its transaction has a lower one.
       for (const id of this.#migrations.keys()) if (distance(txId, id) < 0) this.#migrations.set(id, number)

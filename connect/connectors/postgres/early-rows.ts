@@ -150,12 +150,19 @@ export class EarlyRows {
   }
 
   /** A table that may have had events continues after them. The stream has left it out meanwhile. */
-  #plan(of: Table, { skipped, hasRows, isComplete, lacksEvents, lost }: Verdict, end: number): void {
+  #plan(
+    of: Table,
+    { skipped, hasRows, isComplete, lacksEvents, hasForerunner, lost }: Verdict,
+    end: number,
+  ): void {
     const [{ states }, table] = [this.#parts, fullName(of)]
-    const { earlyEnd, read } = states.get(table)!
+    const { earlyEnd, read, stale } = states.get(table)!
     if (earlyEnd !== null) return states.update(table, { earlyEnd: end })
     const lacks = [
-      ...(lacksEvents ? ['changes from before a migration of its name or key'] : []),
+      // A former table that was captured has made the topic stale, and has its events.
+      ...(lacksEvents || (hasForerunner && !stale)
+        ? ['changes from before a migration of its name or key']
+        : []),
       ...(lost.length > 0 ? [`the values that ${lost.join(', ')} had before a migration`] : []),
     ]
     if (lacks.length > 0)
