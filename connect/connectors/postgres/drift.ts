@@ -112,7 +112,12 @@ export class Drift {
       const tables = group.map(([table]) => table)
       // `*` would also confirm or empty the tables that have another reason, or none.
       const areAll = tables.length === this.#states.all().filter(([, { oid }]) => oid).length
-      return this.#staleText(areAll ? tables : tables.slice(0, MAX_NAMED_TABLES), why)
+      const named = areAll ? tables : tables.slice(0, MAX_NAMED_TABLES)
+      const rest =
+        named.length < tables.length
+          ? ` These are ${named.length} of ${tables.length} such tables. The others follow.`
+          : ''
+      return this.#staleText(named, why) + rest
     })
   }
 
