@@ -191,9 +191,12 @@ test('a pattern chooses the topics, and a predicate the records of a transform',
   expect(seen.values).toEqual([null, { n: 1 }])
 })
 
-test("a built-in sink gets all digits of plain JSON, and a user's sink gets a JavaScript number", async () => {
+test("a built-in sink gets all digits of plain JSON, and a user's sink may accept a rounded number", async () => {
   await scene.produce('digits', ['{"n":1234567.123456789012345678}'])
-  const { rest, seen, reaches } = await start('digits')
+  const { rest, seen, reaches } = await start('digits', {
+    'value.converter': 'JsonConverter',
+    'value.converter.allow.lossy.conversions': 'true',
+  })
   await reaches(1)
   expect(seen.values).toStrictEqual([{ n: 1234567.123456789 }])
   const file = `${scene.folder}/digits.txt`
