@@ -1742,6 +1742,28 @@ function returning(method, given) {
   const call = checkSynchronous(method, given);
   return (...values) => checkResult(method, call(...values));
 }
+var DIGITS = /^-?\d+(\.\d+)?$/;
+function withoutJoinedDigits(method, add) {
+  function check(before, after, value) {
+    if (typeof after !== "string" || typeof before !== "number" && typeof before !== "bigint") return;
+    for (const [name, digits] of Object.entries(isFields2(value) ? value : { "": value }))
+      if (typeof digits === "string" && DIGITS.test(digits) && (after === `${before}${digits}` || after === `${digits}${before}`))
+        throw new StreamsError(
+          `The function of ${method}() has joined a number and a string of digits${name && `, the field ${name},`} instead of adding them. Decimals are strings. Convert it, as with Number(), and start again. This sum is not stored, so it needs no reset.`
+        );
+  }
+  return (...values) => {
+    const [sum2, value] = values;
+    const fields = isFields2(sum2) ? { ...sum2 } : void 0;
+    const result = add(...values);
+    check(sum2, result, value);
+    if (fields && isFields2(result)) for (const name in fields) check(fields[name], result[name], value);
+    return result;
+  };
+}
+function isFields2(value) {
+  return typeof value === "object" && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value);
+}
 
 // streams/stores/typed-stores.ts
 function checkTime(ms, what) {
@@ -2890,30 +2912,6 @@ function bySession(gapMs, graceMs, retentionMs) {
       };
     }
   };
-}
-
-// streams/operators/joined-digits.ts
-var DIGITS = /^-?\d+(\.\d+)?$/;
-function withoutJoinedDigits(method, add) {
-  function check(before, after, value) {
-    if (typeof after !== "string" || typeof before !== "number" && typeof before !== "bigint") return;
-    for (const [name, digits] of Object.entries(isFields2(value) ? value : { "": value }))
-      if (typeof digits === "string" && DIGITS.test(digits) && (after === `${before}${digits}` || after === `${digits}${before}`))
-        throw new StreamsError(
-          `The function of ${method}() has joined a number and a string of digits${name && `, the field ${name},`} instead of adding them. Decimals are strings. Convert it, as with Number(), and start again. This sum is not stored, so it needs no reset.`
-        );
-  }
-  return (...values) => {
-    const [sum2, value] = values;
-    const fields = isFields2(sum2) ? { ...sum2 } : void 0;
-    const result = add(...values);
-    check(sum2, result, value);
-    if (fields && isFields2(result)) for (const name in fields) check(fields[name], result[name], value);
-    return result;
-  };
-}
-function isFields2(value) {
-  return typeof value === "object" && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value);
 }
 
 // streams/dsl/folds.ts

@@ -14,7 +14,7 @@ export interface Acknowledged extends TopicPartition {
 
 interface OwnSettings {
   readonly groupId: string
-  /** By default, `commit` accepts the records of a poll. With `implicit`, the next poll does too. With `explicit`, call `acknowledge` for each. */
+  /** Unset: `commit` accepts the polled records. `implicit`: `commit` or the next poll accepts them. `explicit`: you call `acknowledge` for each record. */
   readonly acknowledgement?: 'implicit' | 'explicit'
   /** With `batch_optimized`, a poll may return more than `maxPollRecords` to finish a batch. `work` always uses `record_limit`. */
   readonly acquireMode: 'batch_optimized' | 'record_limit'

@@ -1,6 +1,6 @@
 /**
- * Adds to the units what must hold whichever release runs, and whoever starts them: a broker does not start in plain text beside the
- * records of a secure cluster, no service starts on a volume that hides newer records, and the journal says why a start failed.
+ * Writes systemd drop-ins for the broker and the quorum. They apply to every release and every start. The broker refuses plain text beside
+ * a secure cluster's records. Both services refuse a volume that hides newer records. The journal says why a start failed.
  *
  * This is a drop-in, because each release writes a unit of its own. It lies outside /etc, where the operator's drop-ins are.
  */

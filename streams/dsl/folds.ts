@@ -1,7 +1,6 @@
 /** Turns the arguments of count, reduce and aggregate into folds. Streams, windows, sessions and tables share them. */
 import type { Fold } from '../operators/aggregations.ts'
-import { withoutJoinedDigits } from '../operators/joined-digits.ts'
-import { returning } from '../operators/user-functions.ts'
+import { returning, withoutJoinedDigits } from '../operators/user-functions.ts'
 import { internal, long } from '../serdes.ts'
 
 export const COUNT: Fold = {

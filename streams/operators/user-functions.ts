@@ -1,6 +1,7 @@
-/** Guards around the functions that users give to steps. A promise or a forgotten `return` must not become a record. */
+/** Guards around the functions that users give to steps. A promise, a forgotten `return` or a sum of joined digits must not become a record. */
 import { types } from 'node:util'
 
+import type { Fields } from '../change-events.ts'
 import { StreamsError } from '../errors.ts'
 import { shown } from '../serdes.ts'
 
@@ -49,4 +50,38 @@ export function synchronous(method: string, given: unknown, self?: unknown): Use
 export function returning(method: string, given: unknown): UserFunction {
   const call = checkSynchronous(method, given)
   return (...values) => checkResult(method, call(...values))
+}
+
+const DIGITS = /^-?\d+(\.\d+)?$/
+
+/**
+ * Stops an aggregation before it stores a sum such as 10 + '5.00', which is '105.00'. A decimal is such a string, and a migration can turn
+ * a column of integers into decimals. It checks the sum, or the sum's fields.
+ */
+export function withoutJoinedDigits(method: string, add: UserFunction): UserFunction {
+  function check(before: unknown, after: unknown, value: unknown): void {
+    if (typeof after !== 'string' || (typeof before !== 'number' && typeof before !== 'bigint')) return
+    for (const [name, digits] of Object.entries(isFields(value) ? value : { '': value }))
+      if (
+        typeof digits === 'string' &&
+        DIGITS.test(digits) &&
+        (after === `${before}${digits}` || after === `${digits}${before}`)
+      )
+        throw new StreamsError(
+          `The function of ${method}() has joined a number and a string of digits${name && `, the field ${name},`} instead of adding them. Decimals are strings. Convert it, as with Number(), and start again. This sum is not stored, so it needs no reset.`,
+        )
+  }
+  return (...values) => {
+    const [sum, value] = values
+    // The function may change the sum in place.
+    const fields = isFields(sum) ? { ...sum } : undefined
+    const result = add(...values)
+    check(sum, result, value)
+    if (fields && isFields(result)) for (const name in fields) check(fields[name], result[name], value)
+    return result
+  }
+}
+
+function isFields(value: unknown): value is Fields {
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value)
 }

@@ -19,7 +19,7 @@ export interface EarlyRow {
   readonly row: Row
   /** The indexes of the columns for which the change has no value. */
   readonly unknown: number[]
-  /** The names of those that may have had one. */
+  /** The names of the unknown columns that may have had a value at this change. */
   readonly lost: string[]
   readonly isAltered: boolean
 }

@@ -9,6 +9,7 @@ import { escapeIdentifier } from 'pg'
 import { addsGenerated, type ListedTable } from './catalog.ts'
 import type { Changes } from './changes.ts'
 import { type Attribute, EarlyColumns, type EarlyRow } from './early-columns.ts'
+import { isHidden } from './hidden-columns.ts'
 import { newRowOf, type Relation, type Row, type RowChange } from './pgoutput.ts'
 import type { Session } from './session.ts'
 import type { Context } from './settings.ts'
@@ -95,7 +96,7 @@ export class EarlyHistory {
   readonly #facts: Facts
   readonly #view: View
   readonly #columns: EarlyColumns
-  /** By the name of the table or partition. */
+  /** Maps the name of the table, or of a partition, to the sum of its keys' hashes. */
   readonly #sums = new Map<string, bigint>()
   /** Maps each migration whose commit has not come yet to the number of changes that it may follow. */
   readonly #migrations: Map<number, number>
@@ -128,22 +129,16 @@ export class EarlyHistory {
         txid_snapshot_xmax(txid_current_snapshot())::float8 AS next, ARRAY(SELECT txid_snapshot_xip(txid_current_snapshot())::float8) AS open
       FROM (SELECT array_to_string(ARRAY[${list.join()}]::text[], ' ') AS key FROM ${fromOf(listed)} LIMIT ${isOld ? MAX_OLD_ROWS : 'ALL'}) keys`)
     const [end] = await session.query<{ lsn: number }>(END)
-    return new EarlyHistory(
-      oid,
-      table,
-      facts,
-      { ...view!, end: end!.lsn },
-      table.columns.some(({ hiding }) => hiding && (hiding.isExcluded || hiding.rule >= 0)),
-    )
+    return new EarlyHistory(oid, table, facts, { ...view!, end: end!.lsn })
   }
 
-  private constructor(oid: number, table: Table, facts: Facts, view: View, hidesColumns: boolean) {
+  private constructor(oid: number, table: Table, facts: Facts, view: View) {
     this.oid = oid
     this.table = table
     this.#facts = facts
     this.#view = view
     // A partition may have another order of columns. A row of a former table must not bring a hidden value under another name.
-    const goesByPlace = facts.names.length === 1 && !hidesColumns
+    const goesByPlace = facts.names.length === 1 && !table.columns.some(isHidden)
     this.#columns = new EarlyColumns(
       table.columns.map(({ name }) => name),
       facts.attributes,

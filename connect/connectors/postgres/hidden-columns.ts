@@ -220,7 +220,8 @@ export class HiddenColumns {
   }
 }
 
-const isHidden = ({ hiding }: Column): boolean => hiding!.isExcluded || hiding!.rule >= 0
+export const isHidden = ({ hiding }: Column): boolean =>
+  hiding !== undefined && (hiding.isExcluded || hiding.rule >= 0)
 
 const presentNames = (columns: Found['columns']): string[] =>
   columns.flatMap(({ name, isDropped }) => (isDropped ? [] : name))
