@@ -21,9 +21,9 @@ const MAX_WAITING_BYTES = 256 * 1024
 /** The records of a larger batch would outlive V8's young generation. */
 const MAX_BATCH = 100
 
-/** Values arrive as text, so their form must not depend on the server's settings. A snapshot may take hours, and must see all rows. */
+/** Values arrive as text, so their form must not depend on the server's settings. A snapshot may take hours, and must see all rows, from the first on. */
 const SET_UP = `SET DateStyle = ISO; SET TimeZone = UTC; SET IntervalStyle = iso_8601; SET bytea_output = hex; SET extra_float_digits = 3;
-  SET standard_conforming_strings = on; SET row_security = off; SET jit = off;
+  SET standard_conforming_strings = on; SET row_security = off; SET jit = off; SET synchronize_seqscans = off;
   SELECT set_config(name, '0', false) FROM pg_settings
   WHERE name IN ('statement_timeout', 'transaction_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout')`
 

@@ -7,11 +7,12 @@ import { capturedTables, Catalog, type ListedTable, withoutDoubles } from './cat
 import type { Events, Moment } from './events.ts'
 import { fullName, sqlName } from './names.ts'
 import type { Row } from './pgoutput.ts'
+import { SentRows } from './sent-rows.ts'
 import type { Session } from './session.ts'
 import type { Context } from './settings.ts'
 import type { Exported } from './slot.ts'
 import { scanOf, type TableScan } from './table-scan.ts'
-import { SOME_ROWS, type TableStates } from './table-states.ts'
+import type { TableStates } from './table-states.ts'
 
 export interface Snapshot {
   readonly lsn: number
@@ -68,7 +69,7 @@ async function* readTables(
   context: Context,
   events: Events,
   tables: readonly ListedTable[],
-  moment: Moment,
+  moment: Moment & { readonly txId: number },
   states: TableStates,
 ): AsyncGenerator<SourceRecord[]> {
   const catalog = new Catalog(session, context, states)
@@ -86,16 +87,19 @@ async function* readTables(
   for (const listed of tables) {
     const name = fullName(listed)
     const state = states.get(name)
-    const continues = Boolean(state?.after) && state!.after !== SOME_ROWS
+    let continues = Boolean(state?.after)
     context.log.info(`The snapshot ${continues ? 'continues with' : 'reads'} ${name}.`)
-    if (state?.after === SOME_ROWS)
+    const onRepeat = (): void => {
+      continues = false
       context.reportLoss(
         `snapshot of ${name}`,
-        `The snapshot of ${name} was interrupted, and begins again because that table has no key. So its topic has some rows twice, and a reader that counts or appends them must drop the events before this snapshot. A primary key prevents that.`,
+        `The snapshot of ${name} was interrupted, and rows that it had sent have changed since. It has no key to continue by, so it begins again, and its topic has some rows twice. A reader that counts or appends them must drop the events before this snapshot.`,
       )
+    }
     try {
       const scan = await scanOf(session, catalog, context, listed, state)
-      for await (const rows of scan.rows()) {
+      const sent = scan.key.length > 0 ? undefined : new SentRows(moment.txId)
+      for await (const rows of sent?.rest(scan, state?.after, onRepeat) ?? scan.rows()) {
         if (rows.length === 0) continue
         count += rows.length
         if (held?.scan !== scan) {
@@ -107,8 +111,7 @@ async function* readTables(
         const [ready, { mark }] = [[held.row, ...rows.slice(0, -1)], held]
         held = { scan, row: rows.at(-1)!, mark: 'true' }
         const records = ready.map((row, index) => read(scan, row, index === 0 ? mark : 'true'))
-        if (scan.key.length > 0) states.update(name, { after: scan.placeOf(ready.at(-1)!) })
-        else if (!listed.hasKey) states.update(name, { after: SOME_ROWS })
+        states.update(name, { after: sent?.add(ready) ?? scan.placeOf(ready.at(-1)!) })
         yield records
       }
       if (held?.scan === scan) continue

@@ -9,6 +9,7 @@ import { type Context, OVERRIDES } from './settings.ts'
 import type { TableState } from './table-states.ts'
 import { Table } from './table.ts'
 
+const HAS_XMIN = `SELECT WHERE has_table_privilege($1::oid, 'SELECT')`
 const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
 
 export interface TableScan {
@@ -18,6 +19,8 @@ export interface TableScan {
   readonly key: readonly string[]
   /** The rows that are not read yet, up to the row `last`. */
   rows(limit?: number, last?: string): AsyncGenerator<Row[]>
+  /** All rows, if possible with those of this transaction and of later ones last. Postgres may have put them between the others. */
+  oldRowsFirst(txId: number): AsyncGenerator<Row[]>
   /** The place of the last row that the table has now. */
   lastPlace(): Promise<string | undefined>
   /** For `after` and `last`. */
@@ -56,12 +59,13 @@ export async function scanOf(
     const [known, ...values] = JSON.parse(place ?? '[]') as string[]
     return known === signature && `(${quoted.join()}) ${operator} (${values.map(escapeLiteral).join()})`
   }
-  const select = (direction: string, limit?: number, last?: string): AsyncGenerator<Row[]> => {
+  const select = (direction: string, limit?: number, last?: string, only?: string): AsyncGenerator<Row[]> => {
     const from = override ? `(${override}) AS t` : fromOf(listed)
     const conditions = [
       'true',
       !override && listed.published?.rowfilter,
       filter,
+      only,
       compared('>', after),
       compared('<=', last),
     ]
@@ -77,6 +81,11 @@ export async function scanOf(
     key,
     placeOf,
     rows: (limit, last) => select('ASC', limit, last),
+    async *oldRowsFirst(txId) {
+      const hasXmin = !override && (await session.query(HAS_XMIN, [listed.oid])).length > 0
+      const isOld = hasXmin ? `age(xmin) > age('${txId}'::xid)` : 'true'
+      for (const only of [isOld, `NOT ${isOld}`]) yield* select('ASC', undefined, undefined, only)
+    },
     lastPlace: async () => (await Array.fromAsync(select('DESC', 1))).flat().map(placeOf)[0],
   }
 }

@@ -23,7 +23,7 @@ export type TableState = {
   readonly isRepeat: boolean
   /** SQL that limits this snapshot. */
   readonly filter: string | null
-  /** The key of the last row that it has read, as JSON. */
+  /** The place of the last row that it has read, as JSON. */
   readonly after: string | null
   /** Why a copy may lack values or rows. A snapshot mends that. */
   readonly lacks: string | null
@@ -59,12 +59,14 @@ export function markOf({ swept, topicId }: TableState): TopicMark {
   return swept ? (JSON.parse(swept) as TopicMark) : { id: topicId, offsets: [] }
 }
 
+export const isUnordered = (after: string): boolean => after.startsWith(`["${UNORDERED}"`)
+
 /** Ends a request whose user has emptied the copies. Any other snapshot leaves their stale rows. */
 const EMPTIED = ' emptied'
 /** In place of a filter: the snapshot only brings a new column into the topic. */
 export const ONE_ROW = 'false /* one row */'
-/** In place of `after`: rows are sent, but they have no order. */
-export const SOME_ROWS = '[]'
+/** The first item of `after` in a scan without a key. */
+export const UNORDERED = 'unordered'
 /** In place of `earlyEnd`: the table's blocking snapshot has all earlier changes. */
 export const UNTIL_SNAPSHOT = Number.MAX_SAFE_INTEGER
 const WHOLE_TOPIC = { isWhole: true, topicId: null }
@@ -171,7 +173,11 @@ export class TableStates {
       ...(this.#context.settings[ON_DRIFT] !== 'repair' && { isWhole: false }),
     }
     // The snapshot has ended, or the stream must keep the rows that it has read up to date.
-    if (state.earlyEnd === UNTIL_SNAPSHOT && (state.read !== 'blocking' || state.after)) state.earlyEnd = null
+    if (
+      state.earlyEnd === UNTIL_SNAPSHOT &&
+      (state.read !== 'blocking' || (state.after && !isUnordered(state.after)))
+    )
+      state.earlyEnd = null
     this.#states.set(table, state)
     this.#changed.add(table)
     if (state.oid !== 0 && (state.read ?? state.stale ?? state.early ?? state.earlyEnd) !== null)
