@@ -10,6 +10,7 @@ import { Changes } from './changes.ts'
 import { type Drift, WAS_TRUNCATED } from './drift.ts'
 import { EarlyRows } from './early-rows.ts'
 import { Events, textHeader } from './events.ts'
+import { GoneTables } from './gone-tables.ts'
 import { IncrementalSnapshot } from './incremental-snapshot.ts'
 import { LiveTables } from './live-tables.ts'
 import { fullName, isSignalTable, sqlName, topicOf } from './names.ts'
@@ -52,6 +53,7 @@ export class Stream {
   readonly #unsent: UnsentValues
   readonly #incremental: IncrementalSnapshot
   readonly #early: EarlyRows
+  readonly #gone: GoneTables
   readonly #items: SourceItem[] = []
   /** It waits until the stream has reached its place. */
   #snapshot: Snapshot | undefined
@@ -85,6 +87,7 @@ export class Stream {
       reportLeftOut: this.#reportLeftOut.bind(this),
       truncate: this.#deleteRows.bind(this),
     })
+    this.#gone = new GoneTables(context, parts)
     this.#noteTruncations()
   }
 
@@ -117,7 +120,7 @@ export class Stream {
       await topics.checkIfDue(watch.tables)
       yield* this.#earlyRows()
       if (states.holdLsn !== undefined && this.#newTables.length === 0)
-        states.holdLsn = watch.coveredLsn ?? states.holdLsn
+        states.holdLsn = await this.#gone.release(states.holdLsn, progress.boundary)
       if (
         this.#items.length > 0 ||
         states.hasChanges ||
@@ -355,7 +358,6 @@ export class Stream {
   }
 }
 
-/** A batch of a table without a key gets no position, because the table would be read again from its first row. */
 export async function* withProgress(snapshot: Snapshot, states: TableStates, progress: Progress): Batches {
   for await (const records of snapshot.batches)
     yield states.hasChanges ? [...records, ...states.positions(progress.offset)] : records

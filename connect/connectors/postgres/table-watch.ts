@@ -98,6 +98,10 @@ export class TableWatch {
   /** Each table that existed at this place in the WAL has had its chance to be published. */
   #coveredLsn: number | undefined
   #listed = new Map<number, ListedTable>()
+  #names = new Set<string>()
+  /** Also those that are gone. Their changes may have come under the name of their parent. */
+  readonly #partitions = new Set<string>()
+  #hasEachListedName = false
   #dueMs = 0
   #failures = 0
 
@@ -126,6 +130,16 @@ export class TableWatch {
   get readsEarlyRows(): boolean {
     const [{ settings }, { publication }] = [this.#context, this.#last]
     return readsUnsent(settings) && publication.isOwn && isKeptUp(publication, settings)
+  }
+
+  /** Whether table.include.list only names tables that the last look has seen, so that no other name can be captured. */
+  get hasEachListedName(): boolean {
+    return this.#hasEachListedName
+  }
+
+  /** Whether the last look has seen a table with this name, or any look a partition. */
+  hasName(table: string): boolean {
+    return this.#names.has(table) || this.#partitions.has(table)
   }
 
   /** The captured tables, as of the last look. */
@@ -330,6 +344,7 @@ export class TableWatch {
     await this.#hidden.look([...look.shapes.keys()].map(({ oid }) => oid))
     this.#last = look
     this.#listed = new Map(look.shapes.keys().map((table) => [table.oid, table]))
+    this.#noteNames(look)
     for (const [listed, shape] of look.shapes) {
       const [table, state] = [fullName(listed), states.get(fullName(listed))]
       if (state?.oid === listed.oid && state.shape) await this.#compareShapes(table, shape, look.lsn)
@@ -339,17 +354,31 @@ export class TableWatch {
       if (newColumn && !read && shape.key && this.#context.settings[REPEATS_ROW])
         states.update(table, { read: 'incremental', isRepeat: true, filter: ONE_ROW, lsn: look.lsn })
     }
-    for (const [table, { oid }] of states.all()) {
+    for (const [table, { oid, early }] of states.all()) {
       const listed = this.listed(oid)
       if (oid === 0 || (listed && fullName(listed) === table)) continue
       const { settings, log, reportLoss } = this.#context
       const text = `${table} is gone, or is no longer captured. Its topic and its copies keep their rows until you remove them.`
       if (settings[ON_DRIFT] === 'repair') reportLoss(table, text)
       else log.warn(text)
-      states.update(table, { oid: 0, shape: '', early: null, earlyEnd: null })
+      // Its changes up to `lsn` have their events.
+      states.update(table, {
+        oid: 0,
+        shape: '',
+        lsn: early === null ? look.lsn : 0,
+        early: null,
+        earlyEnd: null,
+      })
     }
     this.#passOids(look)
     this.show()
+  }
+
+  #noteNames({ all }: Look): void {
+    this.#names = new Set(all.map(fullName))
+    for (const table of all) if (table.root !== table.oid) this.#partitions.add(fullName(table))
+    const parts = this.#context.settings['table.include.list']?.parts
+    this.#hasEachListedName = parts?.every((part) => this.#names.has(part.replaceAll('\\', ''))) ?? false
   }
 
   /** For a table that the last look did not have under this name. */

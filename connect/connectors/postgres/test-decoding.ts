@@ -1,6 +1,7 @@
 /** Reads the WAL that the slot holds with Postgres' plugin test_decoding. Unlike pgoutput, it also sends tables that were not published. */
 import { randomBytes } from 'node:crypto'
 
+import type { TableName } from './names.ts'
 import { statusMessage } from './pgoutput.ts'
 import { lsnText } from './progress.ts'
 import { Session, TICK_MS } from './session.ts'
@@ -47,6 +48,7 @@ export interface DecodedChange {
   readonly after: ReadonlyMap<string, Cell> | undefined
 }
 
+export const NEEDS = 'Postgres needs its plugin test_decoding, one free slot and one free WAL sender.'
 const QUOTED = '"(?:[^"]|"")*"'
 const CELL_HEAD = new RegExp(
   ` (?:(old-key:)|(new-tuple:)|(${QUOTED}|\\w+)\\[((?:${QUOTED}|[^"])+?)\\]:(B?')?)`,
@@ -54,6 +56,7 @@ const CELL_HEAD = new RegExp(
 )
 const TABLE = new RegExp(`(?:${QUOTED}|[^":, ])+`, 'g')
 const TABLES = new RegExp(`^table ((?:${QUOTED}|[^":])+): `)
+const NAME = new RegExp(`${QUOTED}|[^".]+`, 'g')
 const WORDS: ReadonlyMap<string, Cell['text']> = new Map([
   ['null', null],
   ['unchanged-toast-datum', undefined],
@@ -129,13 +132,23 @@ export function changeOf(text: string): DecodedChange | undefined {
     if (isOld ?? isNew) continue
     const end = quote ? closingQuote(text, at) : text.indexOf(' ', at)
     const word = text.slice(at, end < 0 ? undefined : end)
-    cells.set(name.replace(/^"(.*)"$/s, '$1').replaceAll('""', '"'), {
+    cells.set(unquoted(name), {
       type,
       text: quote ? word.replaceAll("''", "'") : WORDS.has(word) ? WORDS.get(word) : word,
     })
     at += word.length + (quote ? 1 : 0)
   }
   return kind === 'DELETE' ? { kind, before: cells, after: undefined } : { kind, before, after: cells }
+}
+
+/** Takes one of an entry's names. */
+export function tableNameOf(quoted: string): TableName {
+  const [schema = '', name = ''] = quoted.match(NAME)!.map(unquoted)
+  return { schema, name }
+}
+
+function unquoted(name: string): string {
+  return name.replace(/^"(.*)"$/s, '$1').replaceAll('""', '"')
 }
 
 /** A pattern would overflow the stack with a large value. */

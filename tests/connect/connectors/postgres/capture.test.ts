@@ -193,21 +193,47 @@ await describeWith(postgres, 'change capture', (programs) => {
       expect([...second.context.flags.values()]).toEqual([])
     })
 
-    test('deletes the rows that it has sent, and reports that the others come again', async () => {
-      const first = start()
-      expect(await first.take(2)).toEqual(['r 11', 'r 12'])
-      await stop(first)
-      await db.query('DELETE FROM u WHERE id = 11')
-      const second = await start({}, first.positions).streaming()
-      expect(await second.take(4)).toEqual(['d 11', 'tombstone', 'r 12', 'r 13'])
-      expect([...second.context.flags.values()]).toEqual([
-        expect.stringContaining('public.u was interrupted'),
-      ])
+    test('has each row once, also if new rows fill holes before its place, and after several attempts', async () => {
+      await db.query(
+        'INSERT INTO u SELECT n / 2 FROM generate_series(100, 2099) n; DELETE FROM u WHERE id < 14',
+      )
+      await db.query('VACUUM u')
+      const events: string[] = []
+      let stored: Position[] = []
+      for (const id of [1, 2, 3]) {
+        const task = start({}, stored)
+        events.push(...(await task.take(150)))
+        await stop(task)
+        expect([...task.context.flags.values()]).toEqual([])
+        stored = task.positions
+        await db.query(`INSERT INTO u VALUES (${id}), (2000); UPDATE u SET id = id + 1 WHERE id = 2000`)
+      }
+      expect((await db.query(`SELECT id FROM u WHERE ctid = '(0,1)'`)).rows).toEqual([{ id: 1 }])
+      const last = await start({}, stored).streaming()
+      const { rows } = await db.query<{ id: number }>('SELECT id FROM u')
+      expect([...events, ...last.events].toSorted()).toEqual(rows.map(({ id }) => `r ${id}`).toSorted())
+      expect([...last.context.flags.values()]).toEqual([])
     })
+
+    test.each(['DELETE FROM u WHERE id = 11', 'DELETE FROM u WHERE id < 13'])(
+      'begins again with a report after %s',
+      async (sql) => {
+        const first = start()
+        expect(await first.take(2)).toEqual(['r 11', 'r 12'])
+        await stop(first)
+        await db.query(sql)
+        const second = await start({}, first.positions).streaming()
+        const { rows } = await db.query<{ id: number }>('SELECT id FROM u')
+        expect(second.events).toEqual(rows.map(({ id }) => `r ${id}`))
+        expect([...second.context.flags.values()]).toEqual([
+          expect.stringContaining('public.u was interrupted'),
+        ])
+      },
+    )
   })
 
   test('the slot moves only to stored offsets, and also while only another database changes', async () => {
-    const task = await start().streaming()
+    const task = await start({ 'table.poll.interval.ms': '100' }).streaming()
     const began = await valueOf('pg_current_wal_lsn()')
     await server.query('CREATE TABLE elsewhere AS SELECT 1')
     const end = Number(await valueOf(`pg_current_wal_lsn() - '0/0'`))

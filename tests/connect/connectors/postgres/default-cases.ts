@@ -75,6 +75,12 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       await task.until(() => task.records.findLast(isMark))
     }
 
+    /** Reads until the slot need not hold what is committed. */
+    const released = async (task: Task): Promise<void> => {
+      const { rows } = await db.query<{ lsn: number }>(`SELECT (pg_current_wal_lsn() - '0/0')::float8 AS lsn`)
+      await task.until(() => Number(task.position?.offset['hold_lsn']) >= rows[0]!.lsn)
+    }
+
     beforeEach(async () => {
       name = `plain${(count += 1)}`
       await serverOf().query(`CREATE DATABASE ${name}`)
@@ -554,6 +560,44 @@ export function defaultCases(serverOf: () => PostgresServer): void {
     test('a new table that is rotated at once gets a report of the changes before that', async () => {
       const task = await after(`${KEYED}; INSERT INTO u VALUES (1); COMMIT; DROP TABLE u; ${KEYED}`)
       expect([await caughtUp(task), flagsOf(task)]).toEqual([[], expect.stringContaining('may lack changes')])
+    })
+
+    const FILLED = `${KEYED}; INSERT INTO u VALUES (1); COMMIT`
+    test.each<[what: string, sql: string, report?: string, more?: Properties]>([
+      ['was dropped', `${FILLED}; DROP TABLE u`, 'public.u'],
+      ['was renamed', `${FILLED}; ALTER TABLE u RENAME TO v`, 'public.u'],
+      ['is listed by its name', `${FILLED}; DROP TABLE u`, 'public.u', ONLY_U],
+      ['has an odd name', 'CREATE TABLE "A.""b" AS SELECT 1; DROP TABLE "A.""b"', 'public.A."b'],
+      ['had no rows', `${KEYED}; COMMIT; ALTER TABLE u RENAME TO v`],
+      ['is left out, as advised', `${FILLED}; DROP TABLE u`, '', { 'table.exclude.list': 'public.u' }],
+      [
+        'is published with its creation, as advised',
+        `${KEYED}; ALTER PUBLICATION NAME ADD TABLE u; INSERT INTO u VALUES (1); COMMIT; DROP TABLE u`,
+      ],
+      ['is temporary', 'CREATE TEMP TABLE u AS SELECT 1; DROP TABLE u'],
+      ['is a view', 'CREATE MATERIALIZED VIEW u AS SELECT 1'],
+    ])(
+      'only lost changes of a table that no look has seen get a report: it %s',
+      async (...[, sql, report, more]) => {
+        const task = await after(sql.replace('NAME ADD', `${name} ADD`), more)
+        await released(task)
+        expect(flagsOf(task)).toEqual(
+          report ? expect.stringContaining(`Changes of ${report} got no events`) : '',
+        )
+      },
+    )
+
+    test('a running task reports a table that came and went between two looks, and no table that it has seen', async () => {
+      await db.query(`${PARTED.replaceAll(/\bu/g, 'p')}; ${KEYED.replace(' u ', ' seen ')}`)
+      const task = await start({
+        'table.poll.interval.ms': '300',
+        'publish.via.partition.root': 'true',
+      }).streaming()
+      await released(task)
+      await db.query(`INSERT INTO seen VALUES (1); INSERT INTO p SELECT generate_series(1, 9); COMMIT;
+        DROP TABLE seen, p; ${FILLED}; DROP TABLE u; SELECT pg_stat_force_next_flush()`)
+      await released(task)
+      expect(flagsOf(task)).toMatch(/^Changes of public\.u got no events/)
     })
 
     test('a table that replaces another one has its early rows, also if a look has seen it unpublished', async () => {

@@ -1,0 +1,96 @@
+/**
+ * Decides how long the slot holds the WAL for new tables, and reports those that were dropped or renamed before a look had seen them.
+ * Nothing remains of their keys, so they can get no events. Only the WAL shows them, and reading it is costly. So this reads it beside
+ * the stream, at the start and after the catalog has lost a name.
+ */
+import { listed } from '../../../common/runtime/words.ts'
+import { fullName, isCaptured } from './names.ts'
+import type { Session } from './session.ts'
+import type { Context } from './settings.ts'
+import type { TableStates } from './table-states.ts'
+import type { TableWatch } from './table-watch.ts'
+import { entriesOf, NEEDS, tableNameOf } from './test-decoding.ts'
+
+/** By default that is a minute. Postgres takes up to 10 s to count a change of its catalog. */
+const LOOKS_FOR_A_CHECK = 6
+/** It rises when a table or a schema is renamed, or a table is dropped. */
+const REMOVALS = `SELECT sum(n_tup_upd + n_tup_del)::text AS removals FROM pg_stat_sys_tables WHERE relname IN ('pg_type', 'pg_namespace')`
+const VIEWS = `SELECT schemaname || '.' || matviewname AS name FROM pg_matviews`
+
+export class GoneTables {
+  readonly #session: Session
+  readonly #context: Context
+  readonly #states: TableStates
+  readonly #watch: TableWatch
+  #dueMs = 0
+  #check: { readonly lsn: number; readonly removals: string } | undefined
+  /** Once it has ended, `changed` maps each captured name in the WAL to the place of its last change. */
+  #reading: { readonly end: number; changed?: ReadonlyMap<string, number> } | undefined
+
+  constructor(context: Context, parts: { session: Session; states: TableStates; watch: TableWatch }) {
+    this.#context = context
+    this.#session = parts.session
+    this.#states = parts.states
+    this.#watch = parts.watch
+  }
+
+  /** Returns the place from which the slot must still hold the WAL. The stream is at `boundary`. */
+  async release(held: number, boundary: number): Promise<number> {
+    const { coveredLsn: end, hasEachListedName } = this.#watch
+    if (end === undefined || this.#session.isInSnapshot) return held
+    if (this.#reading) return (await this.#report(boundary)) ?? held
+    if (hasEachListedName) return end
+    if (performance.now() < this.#dueMs) return held
+    this.#dueMs = performance.now() + LOOKS_FOR_A_CHECK * this.#context.settings['table.poll.interval.ms']
+    const { removals } = (await this.#session.query<{ removals: string }>(REMOVALS))[0]!
+    const former = this.#check
+    this.#check = { lsn: end, removals }
+    if (former?.removals === removals) return Math.max(held, former.lsn)
+    this.#reading = { end }
+    void this.#changedNames(held, end).then((changed) => (this.#reading = { end, changed }))
+    return held
+  }
+
+  async #changedNames(start: number, end: number): Promise<Map<string, number>> {
+    const { settings, signal, log } = this.#context
+    const changed = new Map<string, number>()
+    try {
+      for await (const entry of entriesOf(this.#context, start, end))
+        if (entry.kind === 'ROW' && entry.lsn < end) changed.set(entry.names[0]!, entry.lsn)
+    } catch (error) {
+      if (!signal.aborted)
+        log.warn(
+          `The task cannot look for tables that were dropped or renamed before it had seen them: ${(error as Error).message}. ${NEEDS}`,
+        )
+    }
+    return new Map(
+      changed
+        .entries()
+        .map(([quoted, lsn]) => [tableNameOf(quoted), lsn] as const)
+        .filter(([table]) => isCaptured(settings, table))
+        .map(([table, lsn]) => [fullName(table), lsn]),
+    )
+  }
+
+  /** Returns the end of the reading once it is done with. */
+  async #report(boundary: number): Promise<number | undefined> {
+    const { end, changed } = this.#reading!
+    if (!changed) return undefined
+    const unseen = new Set(
+      changed.keys().filter((table) => {
+        const state = this.#states.get(table)
+        return !state?.oid && (state?.lsn ?? 0) <= changed.get(table)! && !this.#watch.hasName(table)
+      }),
+    )
+    // The stream may still learn that a published table had such a name.
+    if (unseen.size > 0 && boundary < end) return undefined
+    for (const { name } of await this.#session.query<{ name: string }>(VIEWS)) unseen.delete(name)
+    if (unseen.size > 0)
+      this.#context.reportLoss(
+        'gone tables',
+        `Changes of ${listed([...unseen])} got no events, because that name was dropped or renamed while it was not published. A renamed table's rows arrive under its new name, if that is captured. Leave scratch tables out of the lists. To get each change of any other table, add it to the publication in the transaction that creates it.`,
+      )
+    this.#reading = undefined
+    return end
+  }
+}
