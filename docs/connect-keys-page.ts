@@ -9,6 +9,9 @@ const INTRODUCTION = `# The keys of Connect
 [connect.md](connect.md) has the first steps. A worker refuses a key that would change what is written, and that it does not follow.
 It only warns about an unknown key, unless that is a typo of a filter such as \`column.exclude.list\`. \`npm run docs\` generates this page.`
 
+/** A section with so many rows of an earlier one only names their keys. */
+const SHARED_KEYS = 5
+
 const code = (text: string): string => `\`${text.replaceAll('\n', '\\n')}\``
 
 function rowOf([key, { isRequired, default: usual, doc, choices }]: [string, Setting]): string {
@@ -21,6 +24,7 @@ function sectionOf(
   title: string,
   { settings = {}, refused = {} }: Configurable,
   names: readonly string[] = [],
+  inherited = '',
 ): string[] {
   const rows = Object.entries(settings).map(rowOf)
   const refusals = Object.entries(refused).map(
@@ -29,6 +33,7 @@ function sectionOf(
   return [
     `### ${title}`,
     names.map(code).join(', '),
+    inherited,
     rows.length > 0 ? ['| key | default | meaning |', '| --- | --- | --- |', ...rows].join('\n') : '',
     refusals.length > 0 ? `Refused: ${refusals.join(', ')}.` : '',
   ].filter(Boolean)
@@ -37,13 +42,22 @@ function sectionOf(
 /** The forms of a transform for keys and for values share a section. */
 function sectionsOf(...kinds: Kind[]): string[] {
   const plugins = new Catalog().plugins.filter(({ kind }) => kinds.includes(kind))
-  return [...Map.groupBy(plugins, ({ name }) => name!.replace(/\$.*/, ''))].flatMap(([name, forms]) =>
-    sectionOf(
-      shortName(name),
-      forms[0]!,
+  /** Maps each row that a section has explained to that section. */
+  const explained = new Map<string, string>()
+  return [...Map.groupBy(plugins, ({ name }) => name!.replace(/\$.*/, ''))].flatMap(([name, forms]) => {
+    const [title, all] = [shortName(name), Object.entries(forms[0]!.settings ?? {})]
+    const groups = Map.groupBy(all, (entry) => explained.get(rowOf(entry)))
+    const [other, same = []] =
+      groups.entries().find(([section, { length }]) => section && length >= SHARED_KEYS) ?? []
+    const own = all.filter((entry) => !same.includes(entry))
+    for (const entry of own) explained.set(rowOf(entry), explained.get(rowOf(entry)) ?? title)
+    return sectionOf(
+      title,
+      { ...forms[0]!, settings: Object.fromEntries(own) },
       forms.flatMap((form) => [form.name!, ...(form.aliases ?? [])]),
-    ),
-  )
+      other && `As in [${other}](#${other.toLowerCase()}): ${same.map(([key]) => code(key)).join(', ')}.`,
+    )
+  })
 }
 
 /** The whole page, as Markdown that still has to be formatted. */
