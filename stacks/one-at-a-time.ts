@@ -22,7 +22,7 @@ export class OneAtATime extends Construct {
         postcondition: [
           {
             condition: Op.lte(Op.sub(running, Fn.lengthOf(asWanted.ids)), 1),
-            errorMessage: `this would stop several nodes of ${cluster} at once, to make them ${instanceType}: change one after the other, as docs/runbooks/aws.md says ("another instance type")`,
+            errorMessage: `this would stop several nodes of ${cluster} at once, to make them ${instanceType}: change one after the other, as docs/runbooks/aws.md says ("Change the instance type")`,
           },
         ],
       },
