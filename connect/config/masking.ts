@@ -1,18 +1,19 @@
 /** The REST API shows no password. A client that sends the mask back keeps the stored value. */
 import type { Problem, Properties } from '../plugin/settings.ts'
 import type { Catalog } from './catalog.ts'
-import { hasLiteralSecret } from './literal-secrets.ts'
+import { hasLiteralSecret, MANAGED_KEY, mayHaveSecretHeader } from './literal-secrets.ts'
 import { validate } from './validation.ts'
 
 export const MASK = '[hidden]'
 
 export function masked(catalog: Catalog, properties: Properties): Properties {
   const { declared } = validate(catalog, properties)
+  // `plan` compares the answer with cluster.yaml, which has its secrets elsewhere.
+  const isManaged = MANAGED_KEY in properties
+  const isHidden = (key: string, value: string): boolean =>
+    hasLiteralSecret(key, value, declared.get(key)) || (!isManaged && mayHaveSecretHeader(key, value))
   return Object.fromEntries(
-    Object.entries(properties).map(([key, value]) => [
-      key,
-      hasLiteralSecret(key, value, declared.get(key)) ? MASK : value,
-    ]),
+    Object.entries(properties).map(([key, value]) => [key, isHidden(key, value) ? MASK : value]),
   )
 }
 

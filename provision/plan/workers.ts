@@ -1,6 +1,7 @@
 /** Computes the settings of a node's worker, and the keys that the workers get for a connector. The functions are pure. */
 import path from 'node:path'
 
+import { MANAGED_KEY } from '../../connect/config/literal-secrets.ts'
 import type { Properties } from '../../connect/plugin/settings.ts'
 import { CONNECT_USER, SECRET_REFERENCE } from '../cluster-file/connectors.ts'
 import {
@@ -25,9 +26,6 @@ export interface DesiredWorkers {
   readonly registryPort?: number
   readonly trust?: string | null
 }
-
-/** A connector with this key came from cluster.yaml. `apply` removes no other. */
-export const MANAGED_KEY = 'managed.by'
 
 const JSON_CONVERTER = 'org.apache.kafka.connect.json.JsonConverter'
 const REFERENCE_START = `\${file:${asCredential(CONNECT_FILES.references)}:`

@@ -1,6 +1,7 @@
 /** Compares the connectors of cluster.yaml with those that the workers have. It leaves alone whether a connector is paused. */
 import { isDeepStrictEqual } from 'node:util'
 
+import { MANAGED_KEY } from '../../connect/config/literal-secrets.ts'
 import type { Properties } from '../../connect/plugin/settings.ts'
 import { secretProblem, secretsIn } from '../cluster-file/connectors.ts'
 import { askWorker, connectorsOn, pathOf, type PresentConnectors } from '../cluster/worker-calls.ts'
@@ -9,7 +10,7 @@ import type { Node } from '../hosts/node.ts'
 import { inLine } from '../../diagnosis/words.ts'
 import { MASK } from '../operator/secrets.ts'
 import type { Pending } from '../plan/difference.ts'
-import { MANAGED_KEY, asWritten, keysForWorkers } from '../plan/workers.ts'
+import { asWritten, keysForWorkers } from '../plan/workers.ts'
 import { secretName, type KeptSecrets } from '../secrets/service-secrets.ts'
 
 export type Connectors = Readonly<Record<string, Properties>>

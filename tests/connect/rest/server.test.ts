@@ -144,6 +144,7 @@ test('no answer has a password, and a client that sends an answer back keeps the
   const secrets = {
     word: 'hush-1',
     'connection.url': 'jdbc:mysql://db/shop?password=hush-2',
+    headers: 'Accept:text/plain|Cookie:id=hush-4',
     'consumer.override.sasl.jaas.config': 'PlainLoginModule required username="u" password="hush-3";',
   }
   const config = {
@@ -151,6 +152,7 @@ test('no answer has a password, and a client that sends an answer back keeps the
     topics: 'vault',
     note: 'first',
     'api.token': '${env:PATH}',
+    'http.headers.additional': 'Content-Type:text/plain,X-Key:${env:PATH}',
     ...secrets,
   }
   const answers = [
@@ -165,11 +167,15 @@ test('no answer has a password, and a client that sends an answer back keeps the
   expect(JSON.stringify(answers)).not.toContain('hush')
 
   const shown = (await rest.call<Properties>('GET', '/connectors/vault/config')).body
+  expect(shown['http.headers.additional']).toBe(config['http.headers.additional'])
   expect(shown).toMatchObject({ word: '[hidden]', 'api.token': '${env:PATH}', note: 'first' })
   await rest.put('vault', { ...shown, note: 'second' })
   await waitUntil(() => seen.at(-1)?.['note'] === 'second', 'the task has the new keys')
   expect(seen.at(-1)).toMatchObject(secrets)
   await expect(rest.put('copy', { ...shown, name: 'copy' })).rejects.toThrow('word is [hidden]')
+
+  await rest.put('vault', { ...config, 'managed.by': 'cluster.yaml', headers: 'X-Team:shop' })
+  expect((await rest.call('GET', '/connectors/vault/config')).body).toMatchObject({ headers: 'X-Team:shop' })
 })
 
 // Only root can start a process as another user.
