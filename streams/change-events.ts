@@ -116,14 +116,19 @@ export interface NewestColumns {
   readonly dropped: readonly string[]
 }
 
+/** What an event's header says of its columns. */
+export function pastsOf(headers: LastRecord['headers']): Map<string, ColumnPast | null> {
+  const header = headers.find(({ key }) => key === OLDER_VALUES)
+  return new Map(
+    Object.entries(JSON.parse(String(header?.value ?? '{}')) as Record<string, ColumnPast | null>),
+  )
+}
+
 export function newestColumnsOf(
   { value: bytes, headers }: LastRecord,
   serde: Serde<unknown> | undefined,
 ): NewestColumns {
-  const header = headers.find(({ key }) => key === OLDER_VALUES)
-  const pasts = new Map(
-    Object.entries(JSON.parse(String(header?.value ?? '{}')) as Record<string, ColumnPast | null>),
-  )
+  const pasts = pastsOf(headers)
   function columnOf(name: string, standIn: unknown, read: (value: unknown, scale?: number) => unknown) {
     const past = pasts.get(name)
     const older = past?.json === undefined ? undefined : read(parse(past.json), past.scale)

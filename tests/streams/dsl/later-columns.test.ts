@@ -1,10 +1,11 @@
+import { OLDER_VALUES } from '../../../common/change-headers.ts'
 import type { NewestColumns } from '../../../streams/change-events.ts'
 import { withAllColumns } from '../../../streams/operators/later-columns.ts'
 
 type Column = Partial<NewestColumns['columns'][number]> & { name: string }
 
-/** What a stream gets for an older event of a table that has these columns now. */
-function replayed(row: object, ...columns: Column[]): unknown {
+/** What a stream gets for an older event of a table that has these columns now. `pasts` is the event's own header. */
+function replayed({ pasts, ...row }: Record<string, unknown>, ...columns: Column[]): unknown {
   const known = columns.map((one) => ({
     formerNames: [],
     isReused: false,
@@ -14,7 +15,7 @@ function replayed(row: object, ...columns: Column[]): unknown {
   }))
   const newest = new Map([['in', { columns: known, dropped: [], last: [] }]])
   const context = { place: () => ({ topic: 'in', partition: 0, offset: 0 }), warn() {} }
-  const record = { value: { ...row }, headers: [] }
+  const record = { value: row, headers: pasts ? [{ key: OLDER_VALUES, value: JSON.stringify(pasts) }] : [] }
   withAllColumns(newest, () => () => {}, true)(context as never)(record as never)
   return record.value
 }
@@ -48,5 +49,13 @@ test('a column that has taken the name of a dropped one does not get its value',
   const again = { name: 'cents', isReused: true }
   expect(replayed({ cents: 1, n: 2 }, { name: 'n' }, { ...again, older: 100 })).toEqual({ n: 2, cents: 100 })
   expect(replayed({ cents: 1, n: 2 }, { name: 'n' }, again)).toEqual({ n: 2 })
-  expect(replayed({ n: 2, cents: 7 }, { name: 'n' }, { ...again, older: 100 })).toEqual({ n: 2, cents: 7 })
+})
+
+test.each([
+  ['before the drop', undefined, 100],
+  ['after the drop', { cents: { isReused: true } }, 7],
+  ['after a rename that has freed the name', { old: { names: ['cents'] } }, 7],
+])('a last column that was dropped and added again, in an event from %s', (_, pasts, cents) => {
+  const again = { name: 'cents', isReused: true, older: 100 }
+  expect(replayed({ n: 2, cents: 7, pasts }, { name: 'n' }, again)).toEqual({ n: 2, cents })
 })
