@@ -2,9 +2,12 @@
 import { DAY_MS } from './values.ts'
 
 export interface DatePattern {
-  format(ms: number): string
+  /** How many digits of a second the pattern names. */
+  readonly fractionDigits: number
+  /** `nanos` are those within the millisecond. */
+  format(ms: number, nanos?: number): string
   /** Returns undefined if the text does not fit. A text without an offset is UTC. As in Java, more text may follow the date. */
-  parse(text: string): number | undefined
+  parse(text: string): readonly [ms: number, nanos: number] | undefined
 }
 
 export interface DateOptions {
@@ -22,6 +25,7 @@ const MONTHS = 'January February March April May June July August September Octo
 )
 const DAYS = 'Monday Tuesday Wednesday Thursday Friday Saturday Sunday'.split(' ')
 const HOUR_MS = 3_600_000
+const FRACTION = '.'
 
 /** The UTC fields of the date hold the local time. */
 const NUMBERS: Readonly<Record<string, (date: Date, isIso: boolean) => number>> = {
@@ -59,7 +63,7 @@ interface Piece {
   readonly width?: number
   /** The regular expression that finds the piece. */
   readonly source: string
-  write(local: Date, offsetMs: number): string
+  write(local: Date, offsetMs: number, nanos: number): string
   read(text: string): number
 }
 
@@ -69,7 +73,11 @@ export function datePattern(
   { timeZone = 'UTC', dialect = 'simple' }: DateOptions = {},
 ): DatePattern {
   const tokens = pattern.match(/([a-zA-Z])\1*|''|'(?:[^']|'')+'|[^]/g) ?? []
-  const pieces = tokens.map((token) => pieceOf(token, dialect === 'joda'))
+  const pieces = tokens.map((token, at) =>
+    token[0] === 'S' && /(^s|[.,]'?$)/.test(tokens[at - 1] ?? '')
+      ? fractionPiece(token.length)
+      : pieceOf(token, dialect === 'joda'),
+  )
   const offsetAt = zoneOffsets(timeZone)
   // Only its width tells where a number ends if another number follows.
   const sources = pieces.map(({ width, source }, at) =>
@@ -77,16 +85,19 @@ export function datePattern(
   )
   const expression = new RegExp(`^${sources.join('')}`, 'i')
   return {
-    format(ms) {
+    fractionDigits: pieces.find(({ letter }) => letter === FRACTION)?.width ?? 0,
+    format(ms, nanos = 0) {
       const offsetMs = offsetAt(ms)
       const local = new Date(ms + offsetMs)
       if (Number.isNaN(local.getTime())) throw new Error('The time is more than 270,000 years from 1970.')
-      return pieces.reduce((text, piece) => text + piece.write(local, offsetMs), '')
+      return pieces.reduce((text, piece) => text + piece.write(local, offsetMs, nanos), '')
     },
     parse(text) {
       const match = expression.exec(text)
       if (match === null) return undefined
-      return timeOf(Object.fromEntries(pieces.map((piece, at) => [piece.letter, piece.read(match[at + 1]!)])))
+      const read = Object.fromEntries(pieces.map((piece, at) => [piece.letter, piece.read(match[at + 1]!)]))
+      const [ms, nanos] = [timeOf(read), read[FRACTION] ?? 0]
+      return ms === undefined ? undefined : [ms + Math.floor(nanos / 1e6), nanos % 1e6]
     },
   }
 }
@@ -120,9 +131,24 @@ function pieceOf(token: string, isJoda: boolean): Piece {
     write: (date) => String(numberOf(date, isJoda) % (isShortYear ? 100 : Infinity)).padStart(width, '0'),
     read(text) {
       if (isShortYear && text.length === 2) return nearYear(Number(text))
-      // Java reads .123456 as 123,456 ms, which is two minutes late. It writes 123 ms as .000123, so both forms occur.
       return Number(letter === 'S' && Number(text) > 999 ? text.slice(0, 3) : text)
     },
+  }
+}
+
+/** An `S` after the seconds or a point. Java counts milliseconds there too, so it reads .4 as 4 ms, and .123456 as two minutes. */
+function fractionPiece(width: number): Piece {
+  return {
+    letter: FRACTION,
+    width,
+    source: '\\d{1,9}(?!\\d)',
+    write(date, _, nanos) {
+      const ms = date.getUTCMilliseconds()
+      const digits = String(1e9 + ms * 1e6 + nanos).slice(1)
+      // As in Java, a short pattern cuts no milliseconds.
+      return digits.padEnd(width, '0').slice(0, ms === 0 ? width : Math.max(width, 3))
+    },
+    read: (text) => Number(text.padEnd(9, '0').slice(0, 9)),
   }
 }
 

@@ -1,5 +1,5 @@
-/** Cast changes types. Java wraps an integer that is too large for its new type. Here that is an error. */
-import { withoutDigits } from '../convert/exact-number.ts'
+/** Cast changes types. Only a fraction or the last digits of a float may get lost. Any other value that does not fit is an error. */
+import { type ExactNumber, significantDigits } from '../convert/exact-number.ts'
 import { headerText } from '../convert/header-converter.ts'
 import { shortestFloat } from '../convert/value-text.ts'
 import { fits, integerOf, isNumeric, kindOf, TIME_UNITS_MS } from '../convert/values.ts'
@@ -11,6 +11,8 @@ import { type Conversion, convertingFields, convertingWhole } from './structs.ts
 
 const TYPES = ['int8', 'int16', 'int32', 'int64', 'float32', 'float64', 'boolean', 'string'] as const
 export type CastType = (typeof TYPES)[number]
+
+const [TRUE, FALSE] = [/^(true|t|yes|y|on|1)$/i, /^(false|f|no|n|off|0|)$/i]
 
 export const cast = forKeyAndValue('Cast', {
   settings: {
@@ -41,7 +43,7 @@ function conversionTo(text: string): Conversion {
 }
 
 export function castTo(type: CastType, value: Value, schema?: Schema): Value {
-  const result = type === 'string' ? textOf(value, schema) : scalarOf(type, withoutDigits(value), schema)
+  const result = type === 'string' ? textOf(value, schema) : scalarOf(type, value, schema)
   if (result === undefined)
     throw new Error(`The data is ${kindOf(value)} that does not fit the type ${type}.`)
   return result
@@ -54,15 +56,28 @@ function textOf(value: Value, schema?: Schema): string | undefined {
 }
 
 function scalarOf(type: Exclude<CastType, 'string'>, value: Value, schema?: Schema): Value | undefined {
-  const isFloat = type === 'float32' || type === 'float64'
   if (type === 'boolean' && typeof value === 'string' && schema?.name !== LOGICAL.decimal)
-    return value.toLowerCase() === 'true'
+    return TRUE.test(value.trim()) || (FALSE.test(value.trim()) ? false : undefined)
+  const isFloat = type === 'float32' || type === 'float64' || type === 'boolean'
   const number = typeof value === 'string' ? parsed(value, isFloat, schema) : numberOf(value, schema)
   if (number === undefined) return undefined
-  if (isFloat) return type === 'float32' ? shortestFloat(Number(number)) : Number(number)
-  if (type === 'boolean') return number >= 1 || number <= -1
-  const whole = typeof number === 'number' ? Math.trunc(number) : number
+  if (type === 'boolean') return Math.abs(Number(number)) > 0
+  if (isFloat) {
+    const float = type === 'float32' ? shortestFloat(Number(number)) : Number(number)
+    const isInfinite =
+      typeof value === 'string' ? value.includes('Infinity') : [Infinity, -Infinity].includes(value as number)
+    return Math.abs(float) === Infinity && !isInfinite ? undefined : float
+  }
+  const whole = wholeOf(number)
   return fits(type, whole) ? integerOf(BigInt(whole)) : undefined
+}
+
+function wholeOf(number: number | bigint | ExactNumber): number | bigint {
+  if (typeof number === 'bigint') return number
+  if (typeof number === 'number' || Math.abs(Number(number)) > 2 ** 64) return Math.trunc(Number(number))
+  const { digits, point } = significantDigits(String(number))
+  const whole = digits === '' ? 0n : BigInt(digits.padEnd(point, '0').slice(0, Math.max(0, point)))
+  return Number(number) < 0 ? -whole : whole
 }
 
 function parsed(text: string, isFloat: boolean, schema?: Schema): number | bigint | undefined {

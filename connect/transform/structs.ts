@@ -1,4 +1,5 @@
 /** How transforms read and rebuild objects. With a schema, the new schema and the way to each field are planned once. */
+import { Inexact } from '../convert/inexact.ts'
 import { fieldOf, inPlaceOfNull, isFields, kindOf, perSchema, setField } from '../convert/values.ts'
 import type { ConnectRecord, Data, Field, Fields, Schema, Value } from '../plugin/data.ts'
 import type { Change } from './parts.ts'
@@ -126,7 +127,9 @@ export function convertingFields(
     try {
       return value === null ? null : conversions.get(name)!.value(value, schema)
     } catch (cause) {
-      throw new Error(`Field ${name}: ${(cause as Error).message}`, { cause })
+      throw new (cause instanceof Inexact ? Inexact : Error)(`Field ${name}: ${(cause as Error).message}`, {
+        cause,
+      })
     }
   }
   const converted = ({ name, schema, read }: Column): Column => ({

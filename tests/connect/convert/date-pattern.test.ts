@@ -8,7 +8,7 @@ test.each(["yyyy-MM-dd'T'HH:mm:ss.SSSXXX", 'yyyyDDDkkmmssSSSZ', 'EEEE, d MMM yyy
     const pattern = datePattern(text, { timeZone: 'America/St_Johns' })
     await fc.assert(
       fc.property(fc.integer({ min: -1e13, max: 1e14 }), (ms) => {
-        expect(pattern.parse(pattern.format(ms))).toBe(ms)
+        expect(pattern.parse(pattern.format(ms))).toEqual([ms, 0])
       }),
     )
   },

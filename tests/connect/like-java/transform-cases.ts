@@ -32,14 +32,13 @@ function both(name: string, lines: string[], tombstone = {}): Case[] {
 
 const SCALARS = [
   field('int16', '-7'),
-  field('float', '0.1'),
   field('double', '-2.9'),
   field('boolean', 'true'),
-  field('string', '"12"'),
   field('string', '"TRUE"'),
-  field('string', '"1.5"'),
   field(DATE, '100'),
 ]
+const FRACTION = field('float', '0.1')
+const NUMBERS_AS_TEXT = [field('string', '"12"'), field('string', '"1.5"')]
 const MONEY = field(decimal(2), '12.50')
 const LIST = field({ type: 'array', items: { type: 'int8' } }, '[1]')
 const parsing = (format: string, texts: string[], ours?: string): Case[] =>
@@ -58,8 +57,18 @@ export const TRANSFORM_CASES: Case[] = [
   ]),
   cases(
     'Cast$Value',
-    ['int8', 'int64', 'float32', 'float64', 'boolean', 'string'].map((type) => `spec=a:${type}`),
-    [...SCALARS, MONEY],
+    ['int8', 'int64', 'float32', 'float64', 'string'].map((type) => `spec=a:${type}`),
+    [...SCALARS, MONEY, FRACTION, ...NUMBERS_AS_TEXT],
+  ),
+  cases(
+    'Cast$Value',
+    ['spec=a:boolean'],
+    [
+      ...SCALARS,
+      MONEY,
+      { value: FRACTION, ours: 'true' },
+      ...NUMBERS_AS_TEXT.map((value) => ({ value, ours: 'error' })),
+    ],
   ),
   cases(
     'Cast$Value',
@@ -157,10 +166,15 @@ export const TRANSFORM_CASES: Case[] = [
   ),
   cases(
     'TimestampConverter$Value',
-    ['seconds', 'microseconds', 'nanoseconds'].flatMap((unit) =>
-      ['unix', 'Timestamp'].map((type) => `target.type=${type};unix.precision=${unit}`),
-    ),
+    ['unix', 'Timestamp'].map((type) => `target.type=${type};unix.precision=seconds`),
     [typed('int64', '-1700000123'), typed(TIMESTAMP, '1700000000123')],
+  ),
+  ...Object.entries({ unix: '-1700000123', Timestamp: 'error' }).map(([type, ours]) =>
+    cases(
+      'TimestampConverter$Value',
+      ['microseconds', 'nanoseconds'].map((unit) => `target.type=${type};unix.precision=${unit}`),
+      [{ value: typed('int64', '-1700000123'), ours }, typed(TIMESTAMP, '1700000000123')],
+    ),
   ),
   cases(
     'TimestampConverter$Value',
@@ -171,18 +185,14 @@ export const TRANSFORM_CASES: Case[] = [
     ].map((format) => `target.type=string;format=${format}`),
     ['0', '1735473600007', '1798761599123', '1609632000000'].map(plain),
   ),
-  parsing("yyyy-MM-dd'T'HH:mm:ss.SSSXXX", [
-    '2024-02-29T01:02:03.004+05:30',
-    '2024-2-9T1:2:3.4Z',
-    '2024-02-29',
-  ]),
+  parsing("yyyy-MM-dd'T'HH:mm:ss.SSSXXX", ['2024-02-29T01:02:03.004+05:30', '2024-02-29']),
   parsing('yyyyMMddHHmmss', ['20240229010203', 'x']),
   parsing('EEE, d MMM yy h:mm a Z', ['Thu, 29 feb 24 12:05 AM -0800', 'Friday, 1 January 99 1:05 pm GMT']),
   parsing('yyyy-DDD', ['2024-366']),
   parsing('yyyy-MM-dd', ['2024-02-29T10:00']),
   parsing('yyyy-MM-dd', ['2023-02-29', '2023-13-01'], 'error'),
-  parsing('ss.SSSSSS', ['01.000123']),
-  parsing('ss.SSSSSS', ['01.123456'], '|1123|'),
+  parsing("yyyy-MM-dd'T'HH:mm:ss.SSSXXX", ['2024-2-9T1:2:3.4Z'], '|1707440523400|'),
+  parsing('ss.SSSSSS', ['01.000123', '01.123456'], 'error'),
   cases('ValueToKey', ['fields=note,id', `fields=note;${NO_DEFAULTS}`, 'fields=missing'], [...ROWS, {}]),
   cases(
     'ValueToKey',

@@ -1,5 +1,7 @@
 /** What the comparison with Java does not show: messages, and the identity of schemas. */
 import { REPEATED } from '../../../common/change-headers.ts'
+import { Inexact } from '../../../connect/convert/inexact.ts'
+import { withExactNumbers } from '../../../connect/convert/json-text.ts'
 import type { Schema, Value } from '../../../connect/plugin/data.ts'
 import { settingsOf } from '../../../connect/plugin/read-settings.ts'
 import type { Properties } from '../../../connect/plugin/settings.ts'
@@ -115,4 +117,82 @@ test('a default fills a field that cannot be null', () => {
   expect(envelope).toContain('"payload":{"id":1,"discount":null}')
   const empty = Buffer.from(envelope.replace(/"payload":.*/, '"payload":{}}'))
   expect(json.decode(empty, 't').value).toEqual({ id: 1, discount: null })
+})
+
+describe('a value keeps its digits, unless the settings ask for fewer', () => {
+  const MICROS = "yyyy-MM-dd'T'HH:mm:ss.SSSSSS"
+  const MILLIS = MICROS.slice(0, -3)
+  const [TEXT, US] = ['2023-11-14T22:13:20.123456', 1700000000123456]
+  const DATE = new Date(1700000000123)
+  const inMicros = { 'unix.precision': 'microseconds' }
+  const exact = (text: string): Value => withExactNumbers(Number(text), text)
+  const changed = (name: string, settings: Properties, a: Value, schema?: Schema): Value => {
+    const valueSchema: Schema | undefined = schema && { type: 'struct', fields: [{ name: 'a', schema }] }
+    return (transformOf(name, settings)({ topic: 't', value: { a }, valueSchema })!.value as { a: Value }).a
+  }
+  const time = (target: string, settings: Properties, a: Value, schema?: Schema): Value =>
+    changed('TimestampConverter$Value', { field: 'a', 'target.type': target, ...settings }, a, schema)
+
+  test.each<[string, Properties, Value, Value]>([
+    ['unix', { format: MICROS, ...inMicros }, TEXT, US],
+    ['unix', { format: MILLIS, ...inMicros }, TEXT, US],
+    ['unix', { format: MICROS, ...inMicros }, '1970-01-01T00:00:00.000123', 123],
+    ['unix', { format: MILLIS }, '1970-01-01T00:00:00.4', 400],
+    ['unix', { format: MICROS, 'unix.precision': 'milliseconds' }, TEXT, DATE.getTime()],
+    ['unix', { 'unix.precision': 'nanoseconds' }, 1700000000123456789n, 1700000000123456789n],
+    ['string', { format: MICROS, ...inMicros }, US, TEXT],
+    ['string', { format: MICROS, ...inMicros }, -1, '1969-12-31T23:59:59.999999'],
+    ['string', { format: MICROS }, DATE, '2023-11-14T22:13:20.123000'],
+    ['string', { format: MILLIS, ...inMicros }, US, TEXT.slice(0, -3)],
+    ['string', { format: 'ss.S' }, 7, '00.007'],
+    ['Timestamp', { format: MILLIS }, TEXT, DATE],
+    ['Timestamp', inMicros, US - 456, DATE],
+    ['Date', inMicros, US, new Date('2023-11-14')],
+  ])('TimestampConverter to %s with %j makes of %s: %s', (target, settings, value, result) => {
+    expect(time(target, settings, value)).toEqual(result)
+  })
+
+  test.each<[string, Properties, Value, Value]>([
+    ['Timestamp', inMicros, US, DATE],
+    ['Timestamp', { format: MICROS }, TEXT, DATE],
+    ['unix', { format: MICROS }, TEXT, US],
+  ])(
+    'TimestampConverter to %s with %j stops its task, and its advice helps',
+    (target, settings, value, result) => {
+      expect(() => time(target, settings, value)).toThrow(Inexact)
+      try {
+        time(target, settings, value)
+      } catch (error) {
+        const [, key, text] = /set (\S+)=(\w+)/.exec((error as Error).message)!
+        expect(time(target, { ...settings, [key!]: text! }, value)).toEqual(result)
+      }
+    },
+  )
+
+  test("TimestampConverter reads a number in the unit that Debezium's schema names", () => {
+    const schema: Schema = { type: 'int64', name: 'io.debezium.time.MicroTimestamp' }
+    expect(time('string', { format: MICROS }, US, schema)).toBe(TEXT)
+    expect(time('unix', {}, US, schema)).toBe(US)
+  })
+
+  test.each<[string, Value, Value]>([
+    ['int64', exact('9007199254740993.0'), 9007199254740993n],
+    ['int64', exact('-9.007199254740993e15'), -9007199254740993n],
+    ['int8', exact('0.99999999999999999999'), 0],
+    ['boolean', '1', true],
+    ['boolean', 'Y', true],
+    ['boolean', 'no', false],
+    ['boolean', 0.5, true],
+    ['float32', 'Infinity', Infinity],
+  ])('Cast to %s makes of %s: %s', (type, value, result) => {
+    expect(changed('Cast$Value', { spec: `a:${type}` }, value)).toBe(result)
+  })
+
+  test.each<[string, Value]>([
+    ['boolean', 'unknown'],
+    ['float32', 1e300],
+    ['float64', '1e400'],
+  ])('Cast to %s refuses %s', (type, value) => {
+    expect(() => changed('Cast$Value', { spec: `a:${type}` }, value)).toThrow('does not fit')
+  })
 })
