@@ -1,6 +1,6 @@
 /**
- * What a number or bytes stand for, by a logical type of Avro or a schema name of Connect. The compatibility rules ignore both, so a
- * compatible version can change them. Our readers then convert the value or refuse it.
+ * What a number or bytes stand for, by a logical type of Avro or a schema name of Connect. The formats' own rules ignore both, so
+ * versions of a subject may differ in them. Our readers then convert the value or refuse it.
  */
 
 export interface Meaning {
@@ -8,6 +8,8 @@ export interface Meaning {
   readonly text: string
   /** `unit` is the nanoseconds of one count. */
   readonly time?: { readonly kind: TimeKind; readonly unit: bigint }
+  /** An application has invented the name, so another name may mean the same. */
+  readonly isUnknown?: boolean
   /** The scale of a decimal that its serde returns as Base64. */
   readonly base64Scale?: number
 }
@@ -61,7 +63,7 @@ const TIMES = new Map([
 export function meaningOf(name: unknown, scale: unknown = '0'): Meaning | undefined {
   if (typeof name !== 'string') return undefined
   if (name === 'decimal' || name === CONNECT_DECIMAL) return { text: `the scale ${String(scale)}` }
-  return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}` }
+  return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}`, isUnknown: name !== 'string' }
 }
 
 export interface MeaningChange {
@@ -91,19 +93,29 @@ export function meaningChange(
   }
 }
 
-/** The sentence for `Schema.misreadings`, if the two meanings differ. `path` is empty for the whole value. */
+/** A change that a format's rules allow, although other libraries may then get wrong values. */
+export interface Misreading {
+  /** A sentence that speaks of "the reader" and "the writer". */
+  readonly what: string
+  /** Whether the two schemas alone prove a wrong value. */
+  readonly isCertain: boolean
+  /** Whether a converter of Connect has named the type. Its schemas follow the migrations of a database. */
+  readonly isFromConnect?: boolean
+}
+
+/** Empty if the two meanings are equal. `path` is empty for the whole value. */
 export function misreadingOf(
   path: string,
   written: Meaning | undefined,
   read: Meaning | undefined,
-): string[] {
+  isFromConnect: boolean,
+): Misreading[] {
   if (written?.text === read?.text) return []
   const [from, to] = [written, read].map((meaning) => meaning?.text ?? 'no logical type')
   const result =
     written && read
       ? "Java's reader does not convert, so it gets wrong values."
       : 'No reader can convert that, so the values are right only if both mean the same.'
-  return [
-    `The ${path === '' ? 'value' : `field ${path}`} has ${from} for the writer, and ${to} for the reader. ${result}`,
-  ]
+  const what = `The ${path === '' ? 'value' : `field ${path}`} has ${from} for the writer, and ${to} for the reader. ${result}`
+  return [{ what, isCertain: [written, read].every((one) => one && !one.isUnknown), isFromConnect }]
 }

@@ -55,8 +55,9 @@ function identityOfJson(printed) {
   );
   return { text, words: text.match(/(?<![\\\w])[a-z_]\w*/gi) ?? [] };
 }
-function withVersions(misreading, writer, reader) {
-  return misreading.replace("for the writer", `in version ${writer}`).replace("for the reader", reader === void 0 ? "in the new one" : `in version ${reader}`);
+function withVersions({ what }, writer, reader) {
+  const place = (version) => version === void 0 ? "in the new one" : `in version ${version}`;
+  return what.replace("for the writer", place(writer)).replace("for the reader", place(reader));
 }
 var MAX_SCHEMA_BYTES, SchemaError, DataError;
 var init_format = __esm({
@@ -542,7 +543,7 @@ function times(kind, unit, ...names2) {
 function meaningOf(name, scale = "0") {
   if (typeof name !== "string") return void 0;
   if (name === "decimal" || name === CONNECT_DECIMAL) return { text: `the scale ${String(scale)}` };
-  return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}` };
+  return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}`, isUnknown: name !== "string" };
 }
 function meaningChange(written, read2) {
   if (written === void 0 || read2 === void 0 || written.text === read2.text) return void 0;
@@ -559,13 +560,12 @@ function meaningChange(written, read2) {
     }
   };
 }
-function misreadingOf(path, written, read2) {
+function misreadingOf(path, written, read2, isFromConnect) {
   if (written?.text === read2?.text) return [];
   const [from, to] = [written, read2].map((meaning) => meaning?.text ?? "no logical type");
   const result = written && read2 ? "Java's reader does not convert, so it gets wrong values." : "No reader can convert that, so the values are right only if both mean the same.";
-  return [
-    `The ${path === "" ? "value" : `field ${path}`} has ${from} for the writer, and ${to} for the reader. ${result}`
-  ];
+  const what = `The ${path === "" ? "value" : `field ${path}`} has ${from} for the writer, and ${to} for the reader. ${result}`;
+  return [{ what, isCertain: [written, read2].every((one) => one && !one.isUnknown), isFromConnect }];
 }
 var UNITS, CONNECT, CONNECT_DECIMAL, DEBEZIUM, TIMES;
 var init_logical_types = __esm({
@@ -1240,8 +1240,8 @@ function changesOf(readerRoot, writerRoot) {
     } else {
       if (["int", "long"].includes(writer.kind) && ["float", "double"].includes(reader.kind))
         note2(changes.rounded, place());
-      for (const text of misreadingOf(pathOf(path), ...meaningsOf(writer, reader)))
-        note2(changes.misreadings, text);
+      const isFromConnect = [writer, reader].some(({ properties }) => properties.has("connect.name"));
+      changes.misreadings.push(...misreadingOf(pathOf(path), ...meaningsOf(writer, reader), isFromConnect));
     }
   }
   return changes;
@@ -3492,7 +3492,7 @@ function compareFiles(reader, writer) {
     const [readFields, writtenFields] = [byNumber(read2), byNumber(written)];
     const pathOf3 = ({ name }) => within2(nameOf3(written), name);
     for (const moved of renumbered(read2, written))
-      misreadings.push(`The field ${pathOf3(moved)} has ${numbersText(moved)}. ${BY_NUMBER}`);
+      misreadings.push(byOtherNumber(`The field ${pathOf3(moved)}`, moved));
     for (const field of written.fields) {
       const other = readFields.get(field.number);
       if (other !== void 0) compareFields(other, field, pathOf3(field));
@@ -3561,17 +3561,16 @@ function compareFiles(reader, writer) {
       );
       return;
     }
-    misreadings.push(...misreadingOf(path, meaningOfField(written), meaningOfField(read2)));
+    misreadings.push(...misreadingOf(path, meaningOfField(written), meaningOfField(read2), true));
     if (read2.message !== void 0) used.push([read2.message, written.message]);
     else if (read2.enum !== void 0 && written.enum !== void 0)
       for (const moved of renumbered(read2.enum, written.enum))
-        misreadings.push(
-          `The value ${moved.name} of the field ${path} has ${numbersText(moved)}. ${BY_NUMBER}`
-        );
+        misreadings.push(byOtherNumber(`The value ${moved.name} of the field ${path}`, moved));
     else if (isNarrower(read2, written))
-      misreadings.push(
-        `The field ${path} is ${typeOf2(written)} for the writer, and ${typeOf2(read2)} for the reader. Protobuf's libraries get a wrong value for a number that does not fit.`
-      );
+      misreadings.push({
+        what: `The field ${path} is ${typeOf2(written)} for the writer, and ${typeOf2(read2)} for the reader. Protobuf's libraries get a wrong value for a number that does not fit.`,
+        isCertain: false
+      });
   }
   function changeOf(read2, written) {
     const isMessage2 = (field) => field.fieldKind === "map" || field.message !== void 0;
@@ -3606,7 +3605,7 @@ function compareFiles(reader, writer) {
   for (const [read2, written] of used) compareMessages(read2, written);
   return { problems, misreadings };
 }
-var import_wkt7, ALIKE, BY_NUMBER, isAlike2, isRequired, byNumber;
+var import_wkt7, ALIKE, byOtherNumber, isAlike2, isRequired, byNumber;
 var init_compare2 = __esm({
   "schemas/formats/protobuf/compare.ts"() {
     "use strict";
@@ -3621,7 +3620,10 @@ var init_compare2 = __esm({
       [import_wkt7.FieldDescriptorProto_Type.FIXED64, import_wkt7.FieldDescriptorProto_Type.SFIXED64],
       [import_wkt7.FieldDescriptorProto_Type.STRING, import_wkt7.FieldDescriptorProto_Type.BYTES]
     ];
-    BY_NUMBER = "Protobuf's libraries read by number, so they get wrong values.";
+    byOtherNumber = (subject, moved) => ({
+      what: `${subject} has ${numbersText(moved)}. Protobuf's libraries read by number, so they get wrong values.`,
+      isCertain: true
+    });
     isAlike2 = (a, b) => a === b || ALIKE.some((row) => row.includes(a) && row.includes(b));
     isRequired = (field) => field.presence === import_wkt7.FeatureSet_FieldPresence.LEGACY_REQUIRED;
     byNumber = (message) => new Map(message.fields.map((field) => [field.number, field]));
@@ -6098,7 +6100,7 @@ function changesOf2(reader, writer) {
     const [read2, written] = [withoutNull(readJson), withoutNull(writtenJson)];
     if (read2 === NOTHING || written === NOTHING) return void 0;
     const [from, to] = [meaningIn(written), meaningIn(read2)];
-    misreadings.push(...misreadingOf(path, from, to));
+    misreadings.push(...misreadingOf(path, from, to, true));
     const change = meaningChange(from, to);
     if (change !== void 0)
       return (value) => {
@@ -9172,6 +9174,7 @@ var NotPreparedError = class extends Error {
 init_text_file();
 init_format();
 var MAX_REFERENCE_DEPTH = 32;
+var MAX_WARNINGS = 20;
 async function writerOf2(registry, type2, options, destination, signal) {
   const { id, useLatest, message, onWarning: warn } = options;
   const own = options.schema === void 0 ? void 0 : await ownSchemaOf(registry, type2, options, signal);
@@ -9250,8 +9253,8 @@ async function misreadingsOf(registry, subject, source, signal) {
     const latest = await registry.version(subject, "latest", { signal });
     const fresh = await parseWithReferences(registry, source, signal);
     const found = fresh.misreadings(await parseWithReferences(registry, latest, signal));
-    return found.map(
-      (text) => `The subject ${subject} has a new version. ${withVersions(text, latest.version)} Undo that change, unless each consumer reads a record with its writer's schema.`
+    return found.slice(0, MAX_WARNINGS).map(
+      (one) => `The subject ${subject} has a new version. ${withVersions(one, latest.version)} Undo that change, unless each consumer reads a record with its writer's schema.`
     );
   } catch (error) {
     if (error instanceof RegistryError || error instanceof SchemaError) return [];
@@ -9500,7 +9503,7 @@ function droppedText(codec, bytes) {
 }
 
 // schemas/serdes/warnings.ts
-var MAX_WARNINGS = 1e3;
+var MAX_WARNINGS2 = 1e3;
 var Warnings = class {
   /** Gets the warnings if the constructor got no function. */
   fallback = warnByDefault;
@@ -9510,7 +9513,7 @@ var Warnings = class {
     this.#own = own;
   }
   warn = (message) => {
-    if (this.#given.has(message) || this.#given.size >= MAX_WARNINGS) return;
+    if (this.#given.has(message) || this.#given.size >= MAX_WARNINGS2) return;
     this.#given.add(message);
     const warn = this.#own ?? this.fallback;
     warn(message);

@@ -1,5 +1,5 @@
 /** What Avro, Protobuf and JSON Schema each offer. The registry judges schemas with it, and serdes read and write records with it. */
-import type { Members } from '../../common/logical-types.ts'
+import type { Members, Misreading } from '../../common/logical-types.ts'
 
 export type SchemaType = 'AVRO' | 'PROTOBUF' | 'JSON'
 
@@ -36,8 +36,7 @@ export interface Schema {
   serialized?(): string
   /** Why a consumer with this schema cannot read every record of `writer`, which has the same type. */
   problemsReading(writer: Schema, options?: { readonly isLenient?: boolean | undefined }): Problem[]
-  /** The changes that are no problem by the rules, although other libraries then get wrong values. They speak of "the reader" and "the writer". */
-  misreadings(writer: Schema): string[]
+  misreadings(writer: Schema): Misreading[]
   codec(options?: CodecOptions): Codec
 }
 
@@ -110,9 +109,9 @@ export interface Codec {
   fromJson(text: string, room: number, style?: 'standard' | 'plain'): Buffer
 }
 
-/** Names the two versions in a sentence of `Schema.misreadings`. The reader's version may have no number yet. */
-export function withVersions(misreading: string, writer: number, reader?: number): string {
-  return misreading
-    .replace('for the writer', `in version ${writer}`)
-    .replace('for the reader', reader === undefined ? 'in the new one' : `in version ${reader}`)
+/** Names the two versions in a sentence of `Schema.misreadings`. One of them may have no number yet. */
+export function withVersions({ what }: Misreading, writer: number | undefined, reader?: number): string {
+  const place = (version?: number): string =>
+    version === undefined ? 'in the new one' : `in version ${version}`
+  return what.replace('for the writer', place(writer)).replace('for the reader', place(reader))
 }

@@ -1,4 +1,5 @@
 /** Decides whom a new schema would break, and says it in words. */
+import type { Misreading } from '../../common/logical-types.ts'
 import { type Problem, withVersions } from '../formats/format.ts'
 import type { Judge } from './judge.ts'
 import type { Source } from './judge-thread.ts'
@@ -31,20 +32,37 @@ export async function incompatibilities(
   const earlier = (only ? [only] : state.versionsOf(subject)).filter((one) => groupOf(one) === groupOf(fresh))
   const source = sourceOf(state, fresh)
   const isLenient = compatibilityPolicy && compatibilityPolicy === 'LENIENT'
+  const latest = earlier.at(-1)
+  // A source that stops at a migration can fill the disk of its database, so Connect's changes need the policy STRICT.
+  const isRefused = ({ isCertain, isFromConnect }: Misreading): boolean =>
+    isCertain && !(isLenient ?? isFromConnect)
+  const roles = (['reader', 'writer'] as const).filter(
+    (role) => !level.startsWith(role === 'reader' ? 'FORWARD' : 'BACKWARD'),
+  )
   for (const old of earlier.slice(level.endsWith('TRANSITIVE') ? 0 : -1).reverse()) {
     if (typeOf(old) !== source.type)
       return [
         `The new schema is ${source.type}, but version ${old.version} is ${typeOf(old)}, so consumers of either cannot read the other. Use a new topic, or set the subject's compatibility to NONE.`,
       ]
-    const messages: string[] = []
+    const [problems, changes]: [string[], string[]] = [[], []]
     try {
       const stored = sourceOf(state, old)
-      if (!level.startsWith('FORWARD'))
-        for (const problem of await judge('problems', source, stored, isLenient))
-          messages.push(messageOf(problem, 'reader', old.version))
-      if (!level.startsWith('BACKWARD'))
-        for (const problem of await judge('problems', stored, source, isLenient))
-          messages.push(messageOf(problem, 'writer', old.version))
+      for (const role of roles) {
+        const pairWith = <T>(own: T, other: T): [reader: T, writer: T] =>
+          role === 'reader' ? [own, other] : [other, own]
+        for (const problem of await judge('problems', ...pairWith(source, stored), isLenient))
+          problems.push(messageOf(problem, role, old.version))
+        if (problems.length + changes.length > 0) continue
+        const found = (await judge('misreadings', ...pairWith(source, stored))).filter(isRefused)
+        if (found.length === 0) continue
+        // A change that the subject has already must not block all later versions.
+        const had = await judge('misreadings', ...pairWith(sourceOf(state, latest!), stored))
+        const [known, [reader, writer]] = [
+          new Set(had.map(({ what }) => what)),
+          pairWith(undefined, old.version),
+        ]
+        for (const one of found) if (!known.has(one.what)) changes.push(withVersions(one, writer, reader))
+      }
     } catch (error) {
       if (!isInvalidSchema(error)) throw error
       throw new Refusal(
@@ -52,18 +70,27 @@ export async function incompatibilities(
         `The comparison with version ${old.version} failed. ${error.message}`,
       )
     }
-    const more = messages.splice(MAX_MESSAGES).length
-    if (messages.length > 0) return more === 0 ? messages : [...messages, `There are ${more} more problems.`]
+    if (problems.length > 0) return shortened(problems)
+    if (changes.length > 0)
+      return [
+        ...shortened(changes),
+        `Undo that change, and add a new field if you need one. If each consumer reads a record with its writer's schema, send {"compatibilityPolicy":"LENIENT"} to the registry with PUT /config/${encodeURIComponent(subject)}.`,
+      ]
   }
   return []
 }
 
-/** The changes from the version before that pass the rules, although Java's consumers then get wrong values. */
+function shortened(messages: readonly string[]): string[] {
+  const more = messages.length - MAX_MESSAGES
+  return [...messages.slice(0, MAX_MESSAGES), ...(more > 0 ? [`There are ${more} more problems.`] : [])]
+}
+
+/** The changes from the version before that have passed the check, although Java's consumers may then get wrong values. */
 export async function misreadings(state: State, judge: Judge, fresh: Version): Promise<string[]> {
   const old = state.versionsOf(fresh.subject).findLast(({ version }) => version < fresh.version)
   if (old === undefined || typeOf(old) !== typeOf(fresh)) return []
   const found = await judge('misreadings', sourceOf(state, fresh), sourceOf(state, old))
-  return found.slice(0, MAX_MESSAGES).map((text) => withVersions(text, old.version, fresh.version))
+  return found.slice(0, MAX_MESSAGES).map((one) => withVersions(one, old.version, fresh.version))
 }
 
 function messageOf(problem: Problem, roleOfNew: 'reader' | 'writer', version: number): string {

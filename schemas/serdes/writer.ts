@@ -63,6 +63,7 @@ export interface Destination {
 }
 
 const MAX_REFERENCE_DEPTH = 32
+const MAX_WARNINGS = 20
 
 /** Without `type`, the options must have `useLatest` or `id`. Rejects with a SchemaError, or as the registry does. */
 export async function writerOf(
@@ -177,7 +178,7 @@ export async function placed(
   }
 }
 
-/** A registry accepts another logical type or field number. The consumers that take the new schema then misread the older records. */
+/** A registry may accept another logical type or field number. The consumers that take the new schema then misread the older records. */
 async function misreadingsOf(
   registry: SchemaRegistry,
   subject: string,
@@ -188,10 +189,12 @@ async function misreadingsOf(
     const latest = await registry.version(subject, 'latest', { signal })
     const fresh = await parseWithReferences(registry, source, signal)
     const found = fresh.misreadings(await parseWithReferences(registry, latest, signal))
-    return found.map(
-      (text) =>
-        `The subject ${subject} has a new version. ${withVersions(text, latest.version)} Undo that change, unless each consumer reads a record with its writer's schema.`,
-    )
+    return found
+      .slice(0, MAX_WARNINGS)
+      .map(
+        (one) =>
+          `The subject ${subject} has a new version. ${withVersions(one, latest.version)} Undo that change, unless each consumer reads a record with its writer's schema.`,
+      )
   } catch (error) {
     // The registration says what is wrong, if anything is.
     if (error instanceof RegistryError || error instanceof SchemaError) return []

@@ -130,6 +130,43 @@ await describeWith(postgres, 'a captured row', (programs) => {
     120_000,
   )
 
+  test.each([
+    ['AvroConverter', avro],
+    ['ProtobufConverter', protobuf],
+    ['JsonSchemaConverter', jsonSchema],
+  ])(
+    'passes the registry after a new scale, a new unit of time and a dropped column, with %s',
+    async (converter, serdeOf) => {
+      const { url } = scene.keep(await startTestRegistry(scene.bootstrap))
+      const { rest } = await scene.worker('standalone', {
+        'key.converter': converter,
+        'value.converter': converter,
+        'schema.registry.url': url,
+      })
+      const name = `retyped_${converter.toLowerCase()}`
+      const topic = `${name}.public.${name}`
+      await server.query(`CREATE TABLE ${name} (id int PRIMARY KEY, gone text, note text, price numeric(10, 2), at timestamp(3));
+        INSERT INTO ${name} VALUES (0)`)
+      await rest.put(name, connectorOf(server, name, { 'table.include.list': `public.${name}` }))
+      await scene.values(topic, 1)
+      const serde = serdeOf(new SchemaRegistry({ urls: url }))
+      const { value } = captured({ key: serde, value: serde })
+      const rowOf = async (id: number) => {
+        const records = await recordsOf(scene.bootstrap, topic)
+        await serde.prepare(records)
+        return records.map((record) => value.decode(record.value!)).find((row) => row?.['id'] === id)
+      }
+      const changes = ['ALTER price TYPE numeric(12, 4)', 'ALTER at TYPE timestamp(6)', 'DROP gone']
+      for (const [at, change] of changes.entries()) {
+        await server.query(`ALTER TABLE ${name} ${change};
+          INSERT INTO ${name} (id, note, price, at) VALUES (${at + 1}, 'n', 1.2345, '2026-01-02')`)
+        await waitUntil(async () => (await rowOf(at + 1)) !== undefined, `capture passes ${change}`, 60_000)
+      }
+      expect(await rowOf(3)).toEqual({ id: 3, note: 'n', price: '1.2345', at: DAY })
+    },
+    120_000,
+  )
+
   type Row = Record<string, unknown>
   /** Each table starts with the row { id: 1, amount: 10 }. The last item is what a replay adds to that row's first event. */
   const MIGRATIONS: [table: string, sql: string, added: Row][] = [
@@ -160,6 +197,7 @@ await describeWith(postgres, 'a captured row', (programs) => {
       'ALTER TABLE $ RENAME amount TO old; ALTER TABLE $ ADD amount int DEFAULT 3',
       { old: 10, amount: 3 },
     ],
+    ['added_again', 'ALTER TABLE $ DROP amount, ADD amount int DEFAULT 3', { amount: 3 }],
     [
       'replaced',
       'ALTER TABLE $ DROP amount, ADD n int NOT NULL DEFAULT 3, ADD memo text',

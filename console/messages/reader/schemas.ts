@@ -124,7 +124,7 @@ async function compared(chosen: Parsed, other: Parsed): Promise<Comparison> {
       ? reader
           .problemsReading(writer)
           .map(({ path, what }) => (path && !what.includes(path) ? `${path}: ${what}` : what))
-          .concat(reader.misreadings(writer))
+          .concat(reader.misreadings(writer).map(({ what }) => what))
           .slice(0, MAX_PROBLEMS)
       : ['The two versions have different formats.']
   return {

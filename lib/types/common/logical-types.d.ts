@@ -1,6 +1,6 @@
 /**
- * What a number or bytes stand for, by a logical type of Avro or a schema name of Connect. The compatibility rules ignore both, so a
- * compatible version can change them. Our readers then convert the value or refuse it.
+ * What a number or bytes stand for, by a logical type of Avro or a schema name of Connect. The formats' own rules ignore both, so
+ * versions of a subject may differ in them. Our readers then convert the value or refuse it.
  */
 export interface Meaning {
     /** For messages. Two meanings with the same text are equal. */
@@ -10,6 +10,8 @@ export interface Meaning {
         readonly kind: TimeKind;
         readonly unit: bigint;
     };
+    /** An application has invented the name, so another name may mean the same. */
+    readonly isUnknown?: boolean;
     /** The scale of a decimal that its serde returns as Base64. */
     readonly base64Scale?: number;
 }
@@ -32,6 +34,15 @@ export interface MeaningChange {
 }
 /** Undefined if the value stays as it is. It also stays if only one side has a meaning: a schema may leave out annotations, or add them later. */
 export declare function meaningChange(written: Meaning | undefined, read: Meaning | undefined): MeaningChange | undefined;
-/** The sentence for `Schema.misreadings`, if the two meanings differ. `path` is empty for the whole value. */
-export declare function misreadingOf(path: string, written: Meaning | undefined, read: Meaning | undefined): string[];
+/** A change that a format's rules allow, although other libraries may then get wrong values. */
+export interface Misreading {
+    /** A sentence that speaks of "the reader" and "the writer". */
+    readonly what: string;
+    /** Whether the two schemas alone prove a wrong value. */
+    readonly isCertain: boolean;
+    /** Whether a converter of Connect has named the type. Its schemas follow the migrations of a database. */
+    readonly isFromConnect?: boolean;
+}
+/** Empty if the two meanings are equal. `path` is empty for the whole value. */
+export declare function misreadingOf(path: string, written: Meaning | undefined, read: Meaning | undefined, isFromConnect: boolean): Misreading[];
 export {};

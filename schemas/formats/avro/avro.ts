@@ -1,5 +1,5 @@
 /** The format Avro. */
-import type { Members } from '../../../common/logical-types.ts'
+import type { Members, Misreading } from '../../../common/logical-types.ts'
 import { type Json, JsonError, parseJson, printJson } from '../exact-json.ts'
 import {
   type Codec,
@@ -73,7 +73,7 @@ class AvroSchema implements Schema {
     })
   }
 
-  misreadings(writer: Schema): string[] {
+  misreadings(writer: Schema): Misreading[] {
     return changesOf(this.root, rootOf(writer)).misreadings
   }
 

@@ -1,5 +1,5 @@
 /** The differences between a reader and a writer that Avro's rules allow, although they lose or change data. */
-import { misreadingOf } from '../../../common/logical-types.ts'
+import { type Misreading, misreadingOf } from '../../../common/logical-types.ts'
 import { Comparison, matches, sourcesOf } from './compare.ts'
 import { meaningsOf } from './logical.ts'
 import { pathOf } from './misfit.ts'
@@ -10,8 +10,8 @@ export interface Changes {
   readonly dropped: string[]
   /** The fields whose integers become a float or a double. */
   readonly rounded: string[]
-  /** A sentence for each field with another logical type. */
-  readonly misreadings: string[]
+  /** The fields with another logical type. */
+  readonly misreadings: Misreading[]
 }
 
 const MAX_LISTED = 20
@@ -48,8 +48,8 @@ export function changesOf(readerRoot: Type, writerRoot: Type): Changes {
     } else {
       if (['int', 'long'].includes(writer.kind) && ['float', 'double'].includes(reader.kind))
         note(changes.rounded, place())
-      for (const text of misreadingOf(pathOf(path), ...meaningsOf(writer, reader)))
-        note(changes.misreadings, text)
+      const isFromConnect = [writer, reader].some(({ properties }) => properties.has('connect.name'))
+      changes.misreadings.push(...misreadingOf(pathOf(path), ...meaningsOf(writer, reader), isFromConnect))
     }
   }
   return changes

@@ -7,6 +7,7 @@ import {
   meaningChange,
   meaningOf,
   type Members,
+  type Misreading,
   misreadingOf,
 } from '../../../common/logical-types.ts'
 
@@ -51,8 +52,8 @@ export type Convert = (value: unknown) => unknown
 export function changesOf(
   reader: Json,
   writer: Json,
-): { misreadings: string[]; convert: Convert | undefined } {
-  const misreadings: string[] = []
+): { misreadings: Misreading[]; convert: Convert | undefined } {
+  const misreadings: Misreading[] = []
 
   function compare(
     readJson: Json | undefined,
@@ -62,7 +63,7 @@ export function changesOf(
     const [read, written] = [withoutNull(readJson), withoutNull(writtenJson)]
     if (read === NOTHING || written === NOTHING) return undefined
     const [from, to] = [meaningIn(written), meaningIn(read)]
-    misreadings.push(...misreadingOf(path, from, to))
+    misreadings.push(...misreadingOf(path, from, to, true))
     const change = meaningChange(from, to)
     if (change !== undefined)
       return (value) => {

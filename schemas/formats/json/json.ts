@@ -1,4 +1,5 @@
 /** JSON Schema as a format, from draft 4 to draft 2020-12. */
+import type { Misreading } from '../../../common/logical-types.ts'
 import { printJson, type Json } from '../exact-json.ts'
 import {
   SchemaError,
@@ -48,7 +49,7 @@ class JsonSchema implements Schema {
     return compareSchemas(this.root, written.root, options?.isLenient ?? isStruct(written.json))
   }
 
-  misreadings(writer: Schema): string[] {
+  misreadings(writer: Schema): Misreading[] {
     return changesOf(this.json, checked(writer).json).misreadings
   }
 

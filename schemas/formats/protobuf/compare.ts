@@ -6,8 +6,8 @@ import {
 } from '@bufbuild/protobuf/wkt'
 
 import type { Problem } from '../format.ts'
-import { misreadingOf } from '../../../common/logical-types.ts'
-import { meaningOfField, numbersText, renumbered } from './changes.ts'
+import { type Misreading, misreadingOf } from '../../../common/logical-types.ts'
+import { meaningOfField, numbersText, type Renumbered, renumbered } from './changes.ts'
 import { limitsOf, typeWord, within } from './source.ts'
 
 /** The types of one row have the same bytes. */
@@ -19,7 +19,10 @@ const ALIKE = [
   [Type.STRING, Type.BYTES],
 ]
 
-const BY_NUMBER = "Protobuf's libraries read by number, so they get wrong values."
+const byOtherNumber = (subject: string, moved: Renumbered): Misreading => ({
+  what: `${subject} has ${numbersText(moved)}. Protobuf's libraries read by number, so they get wrong values.`,
+  isCertain: true,
+})
 
 const isAlike = (a: Type, b: Type): boolean =>
   a === b || ALIKE.some((row) => row.includes(a) && row.includes(b))
@@ -36,9 +39,9 @@ function isNarrower(read: DescField, written: DescField): boolean {
 export function compareFiles(
   reader: DescFile,
   writer: DescFile,
-): { problems: Problem[]; misreadings: string[] } {
+): { problems: Problem[]; misreadings: Misreading[] } {
   const problems: Problem[] = []
-  const misreadings: string[] = []
+  const misreadings: Misreading[] = []
   const compared = new Set<DescMessage>()
   /** Pairs of messages that fields use. They may come from references, whose versions may differ. */
   const used: [DescMessage, DescMessage][] = []
@@ -90,7 +93,7 @@ export function compareFiles(
     const [readFields, writtenFields] = [byNumber(read), byNumber(written)]
     const pathOf = ({ name }: { name: string }): string => within(nameOf(written), name)
     for (const moved of renumbered(read, written))
-      misreadings.push(`The field ${pathOf(moved)} has ${numbersText(moved)}. ${BY_NUMBER}`)
+      misreadings.push(byOtherNumber(`The field ${pathOf(moved)}`, moved))
     for (const field of written.fields) {
       const other = readFields.get(field.number)
       if (other !== undefined) compareFields(other, field, pathOf(field))
@@ -168,17 +171,16 @@ export function compareFiles(
       )
       return
     }
-    misreadings.push(...misreadingOf(path, meaningOfField(written), meaningOfField(read)))
+    misreadings.push(...misreadingOf(path, meaningOfField(written), meaningOfField(read), true))
     if (read.message !== undefined) used.push([read.message, written.message!])
     else if (read.enum !== undefined && written.enum !== undefined)
       for (const moved of renumbered(read.enum, written.enum))
-        misreadings.push(
-          `The value ${moved.name} of the field ${path} has ${numbersText(moved)}. ${BY_NUMBER}`,
-        )
+        misreadings.push(byOtherNumber(`The value ${moved.name} of the field ${path}`, moved))
     else if (isNarrower(read, written))
-      misreadings.push(
-        `The field ${path} is ${typeOf(written)} for the writer, and ${typeOf(read)} for the reader. Protobuf's libraries get a wrong value for a number that does not fit.`,
-      )
+      misreadings.push({
+        what: `The field ${path} is ${typeOf(written)} for the writer, and ${typeOf(read)} for the reader. Protobuf's libraries get a wrong value for a number that does not fit.`,
+        isCertain: false,
+      })
   }
 
   function changeOf(read: DescField, written: DescField): string | undefined {

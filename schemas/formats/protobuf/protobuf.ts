@@ -2,6 +2,7 @@
 import { toBinary } from '@bufbuild/protobuf'
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 
+import type { Misreading } from '../../../common/logical-types.ts'
 import {
   SchemaError,
   type CodecOptions,
@@ -47,7 +48,7 @@ export class ProtobufSchema implements Schema {
     return compareFiles(this.linked.file, linkedOf(writer).file).problems
   }
 
-  misreadings(writer: Schema): string[] {
+  misreadings(writer: Schema): Misreading[] {
     return compareFiles(this.linked.file, linkedOf(writer).file).misreadings
   }
 

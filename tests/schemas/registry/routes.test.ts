@@ -55,6 +55,95 @@ test('a refusal says which field breaks whom', async () => {
   })
 })
 
+describe('a field that changes its meaning', () => {
+  const avro = (type: unknown, ...more: object[]) => body(record({ name: 'a', type }, ...more))
+  const decimal = (scale: number, more = {}) => ({
+    type: 'bytes',
+    logicalType: 'decimal',
+    precision: 12,
+    scale,
+    ...more,
+  })
+  const time = (logicalType: string) => ({ type: 'long', logicalType })
+  const proto = (fields: string) => ({
+    schemaType: 'PROTOBUF',
+    schema: `syntax = "proto3"; message M { ${fields} }`,
+  })
+  const byConnect = { 'connect.name': 'org.apache.kafka.connect.data.Decimal' }
+  const post = (subject: string, schema: object) => registry.ask(`POST /subjects/${subject}/versions`, schema)
+
+  test.each([
+    [
+      'scale',
+      avro(decimal(2)),
+      avro(['null', decimal(4)]),
+      'a has the scale 2 in version 1, and the scale 4 in the new one',
+    ],
+    [
+      'unit',
+      avro(time('timestamp-millis')),
+      avro(time('timestamp-micros')),
+      'a has milliseconds in version 1',
+    ],
+    ['digits', avro(decimal(2)), avro('string'), 'a has the scale 2 in version 1'],
+    [
+      'number',
+      proto('string a = 1; string b = 2;'),
+      proto('string b = 1;'),
+      'M.b has the number 2 in version 1',
+    ],
+    [
+      'symbol',
+      proto('E e = 1; enum E { A = 0; B = 1; }'),
+      proto('E e = 1; enum E { A = 0; C = 1; B = 2; }'),
+      'value B',
+    ],
+  ])('is refused, until the advice is followed: %s', async (subject, first, second, words) => {
+    await post(subject, first)
+    expect((await registry.ask(`POST /compatibility/subjects/${subject}/versions`, second)).body).toEqual({
+      is_compatible: false,
+    })
+    const { status, body: refusal } = await post(subject, second)
+    expect([status, refusal.message]).toEqual([409, expect.stringContaining(words)])
+    const [, config, request] = /send (\{.*\}) to the registry with (PUT \S+)\.$/.exec(refusal.message)!
+    await registry.ask(request!, JSON.parse(config!))
+    expect((await post(subject, second)).status).toBe(200)
+  })
+
+  test.each([
+    ['annotated', avro('long'), avro(time('timestamp-micros'))],
+    ['local', avro(time('timestamp-millis')), avro(time('local-timestamp-millis'))],
+    ['custom', avro(time('cents')), avro(time('euro-cents'))],
+    ['precision', avro(decimal(2)), avro(decimal(2, { precision: 18 }))],
+    ['wider', proto('int32 a = 1;'), proto('int64 a = 1;')],
+    ['replaced', proto('int32 a = 1;'), proto('reserved 1; int32 a = 2;')],
+    ['migrated', avro(decimal(2, byConnect)), avro(decimal(4, byConnect))],
+  ])('passes without a proof, and from Connect: %s', async (subject, first, second) => {
+    await registry.ask(`PUT /config/${subject}`, { compatibility: 'FULL' })
+    await post(subject, first)
+    expect((await post(subject, second)).status).toBe(200)
+  })
+
+  test('is refused for older consumers, and with the policy STRICT also from Connect', async () => {
+    await registry.ask('PUT /config/strict', { compatibility: 'FORWARD', compatibilityPolicy: 'STRICT' })
+    await post('strict', avro(decimal(2, byConnect)))
+    expect((await post('strict', avro(decimal(4, byConnect)))).body.message).toContain(
+      'the scale 4 in the new one, and the scale 2 in version 1',
+    )
+  })
+
+  test('holds up no later version once it is stored, also at a transitive level', async () => {
+    const b = (type: unknown) => ({ name: 'b', type: ['null', type], default: null })
+    const versions = [avro(decimal(2), b(decimal(2))), avro(decimal(4))]
+    await registry.ask('PUT /config/stored', { compatibility: 'NONE' })
+    for (const version of versions) await post('stored', version)
+    await registry.ask('PUT /config/stored', { compatibility: 'FULL_TRANSITIVE' })
+    for (const version of [...versions, avro(decimal(4), NOTE)])
+      expect((await post('stored', version)).status).toBe(200)
+    expect((await post('stored', avro(decimal(4), b(decimal(4))))).body.message).toContain('field b has')
+  })
+})
+
 test.each([
   ['NONE', true, true],
   ['BACKWARD', true, true],

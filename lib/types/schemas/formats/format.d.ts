@@ -1,5 +1,5 @@
 /** What Avro, Protobuf and JSON Schema each offer. The registry judges schemas with it, and serdes read and write records with it. */
-import type { Members } from '../../common/logical-types.js';
+import type { Members, Misreading } from '../../common/logical-types.js';
 export type SchemaType = 'AVRO' | 'PROTOBUF' | 'JSON';
 export declare const MAX_SCHEMA_BYTES: number;
 /** The message names the place in the schema, what is there, and what is right. */
@@ -33,8 +33,7 @@ export interface Schema {
     problemsReading(writer: Schema, options?: {
         readonly isLenient?: boolean | undefined;
     }): Problem[];
-    /** The changes that are no problem by the rules, although other libraries then get wrong values. They speak of "the reader" and "the writer". */
-    misreadings(writer: Schema): string[];
+    misreadings(writer: Schema): Misreading[];
     codec(options?: CodecOptions): Codec;
 }
 export interface Identity {
@@ -98,5 +97,5 @@ export interface Codec {
      */
     fromJson(text: string, room: number, style?: 'standard' | 'plain'): Buffer;
 }
-/** Names the two versions in a sentence of `Schema.misreadings`. The reader's version may have no number yet. */
-export declare function withVersions(misreading: string, writer: number, reader?: number): string;
+/** Names the two versions in a sentence of `Schema.misreadings`. One of them may have no number yet. */
+export declare function withVersions({ what }: Misreading, writer: number | undefined, reader?: number): string;

@@ -108,7 +108,7 @@ await describeWith(apacheAvro, 'Apache Avro', ({ java, classPath, mainClass }) =
         continue
       if (movesRenamedField(rootOf(reader), rootOf(writer))) continue
       // Java takes the characters of a string for the bytes of a decimal.
-      if (reader.misreadings(writer).some((text) => text.includes('the type string'))) continue
+      if (reader.misreadings(writer).some(({ what }) => what.includes('the type string'))) continue
       counts.resolved++
       compare(
         'resolved',
