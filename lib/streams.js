@@ -123,6 +123,13 @@ var require_node_process = __commonJS({
   }
 });
 
+// builtin:node:async_hooks
+var require_node_async_hooks = __commonJS({
+  "builtin:node:async_hooks"(exports2, module2) {
+    module2.exports = process.getBuiltinModule("node:async_hooks");
+  }
+});
+
 // builtin:node:v8
 var require_node_v8 = __commonJS({
   "builtin:node:v8"(exports2, module2) {
@@ -620,7 +627,7 @@ var TIMES = new Map([
 function meaningOf(name, scale = "0") {
   if (typeof name !== "string") return void 0;
   if (name === "decimal" || name === CONNECT_DECIMAL) return { text: `the scale ${String(scale)}` };
-  return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}` };
+  return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}`, isUnknown: name !== "string" };
 }
 
 // streams/reset-advice.ts
@@ -698,11 +705,14 @@ function rowDecoder(serde, isSchemaless) {
     return row;
   };
 }
-function newestColumnsOf({ value: bytes2, headers }, serde) {
+function pastsOf(headers) {
   const header = headers.find(({ key }) => key === OLDER_VALUES);
-  const pasts = new Map(
+  return new Map(
     Object.entries(JSON.parse(String(header?.value ?? "{}")))
   );
+}
+function newestColumnsOf({ value: bytes2, headers }, serde) {
+  const pasts = pastsOf(headers);
   function columnOf(name, standIn, read2) {
     const past = pasts.get(name);
     const older = past?.json === void 0 ? void 0 : read2(parse(past.json), past.scale);
@@ -1139,7 +1149,8 @@ function withAllColumns(newest, next, isStream) {
       const lacks = ({ name }) => !Object.hasOwn(row, name);
       const mayDiffer = (one) => lacks(one) || one.isReused || one.formerNames.length > 0;
       if (row && isEarlier && known.columns.some(mayDiffer)) {
-        fill(row, known, isStream);
+        const replaced = isStream ? replacedSince(record.headers, known.columns) : [];
+        fill(row, known.columns, /* @__PURE__ */ new Set([...known.dropped, ...replaced]), isStream);
         if (isStream)
           for (const { name } of known.columns.filter(lacks))
             context.warn(`gets column ${name} of topic ${topic}${IS_NEW}`);
@@ -1148,21 +1159,30 @@ function withAllColumns(newest, next, isStream) {
     };
   };
 }
-function fill(row, { columns, dropped }, isStream) {
-  const own = Object.keys(row).filter((name) => !dropped.includes(name));
+function replacedSince(headers, columns) {
+  const again = columns.filter(({ isReused, formerNames }) => isReused && formerNames.length === 0);
+  if (again.length === 0) return [];
+  const pasts = pastsOf(headers);
+  const renamed = new Set([...pasts.values()].flatMap((past) => past?.names ?? []));
+  return again.flatMap(({ name }) => pasts.get(name)?.isReused || renamed.has(name) ? [] : name);
+}
+function fill(row, columns, dropped, isStream) {
+  const own = Object.keys(row).filter((name) => !dropped.has(name));
+  const places = new Map(own.map((name, place) => [name, place]));
   const byPlace = renamesOf(
     own,
+    places,
     columns.map(({ name }) => name)
   );
   const [sent, unmatched] = [{ ...row }, new Set(own)];
   let lastPlace = -1;
   for (const { name, formerNames, isReused, older, standIn } of columns) {
-    if (isReused && own.indexOf(name) < lastPlace) unmatched.delete(name);
-    const names = [name, ...formerNames];
+    if (isReused && (places.get(name) ?? -1) < lastPlace) unmatched.delete(name);
+    const names = [name, ...formerNames].filter((one) => unmatched.has(one));
     const isNew = !unmatched.has(own.at(-1));
-    const noted = own.find((one) => names.includes(one) && unmatched.has(one));
+    const noted = own[Math.min(...names.map((one) => places.get(one)))];
     const source = [noted, byPlace.get(name)].find((one) => unmatched.delete(one));
-    if (source !== void 0) lastPlace = own.indexOf(source);
+    if (source !== void 0) lastPlace = places.get(source);
     const added = isStream || older !== void 0 ? older : standIn;
     const value = source === void 0 ? isNew ? added : void 0 : sent[source];
     if (source === name) continue;
@@ -1170,12 +1190,12 @@ function fill(row, { columns, dropped }, isStream) {
     else row[name] = structuredClone(value);
   }
 }
-function renamesOf(before, now) {
+function renamesOf(before, places, now) {
   const names = /* @__PURE__ */ new Map();
   let [start2, formerStart] = [0, 0];
   for (const [end, column] of now.entries()) {
-    const formerEnd = before.indexOf(column);
-    if (formerEnd < 0) continue;
+    const formerEnd = places.get(column);
+    if (formerEnd === void 0) continue;
     if (end - start2 === formerEnd - formerStart)
       for (let at = start2; at < end; at++) names.set(now[at], before[formerStart + at - start2]);
     [start2, formerStart] = [end + 1, formerEnd + 1];
@@ -1301,6 +1321,9 @@ function reasonOf(error) {
 function timeText(ms) {
   return new Date(ms).toJSON() ?? String(ms);
 }
+var StoreUnavailableError = class extends Error {
+  name = "StoreUnavailableError";
+};
 
 // streams/stores/fields.ts
 var LAST_MS = Number.MAX_SAFE_INTEGER;
@@ -4381,9 +4404,6 @@ function checkKind(name, { hasWindows }, wantsWindows) {
 }
 
 // streams/runtime/queries.ts
-var StoreUnavailableError = class extends Error {
-  name = "StoreUnavailableError";
-};
 var GLOBAL = "global";
 var MAX_ROWS = 1e4;
 var TIMEOUT_MS2 = 5e3;
@@ -4467,7 +4487,9 @@ var Queries = class {
   }
   #rowsOf(store, task) {
     const { tasks } = this.#worker;
-    return (task === GLOBAL ? tasks?.globals : tasks?.stateOf(task))?.store(store);
+    if (task === GLOBAL) return tasks?.globals?.store(store);
+    const rows = tasks?.stateOf(task)?.store(store);
+    return this.#context.settings.isExactlyOnce && !tasks?.isInTransaction ? rows?.committed : rows;
   }
   #ownerOf(task) {
     return this.#worker.peers.find(({ active }) => active.includes(task));
@@ -6118,6 +6140,9 @@ var Table = class {
   timeOf(key, value, timestamp) {
     return this.plan.timeOf?.({ key: pack(key), value: pack(value), timestamp }) ?? null;
   }
+  isAlive(row, expiredBeforeMs) {
+    return expiredBeforeMs === -Infinity || this.plan.timeOf(row) >= expiredBeforeMs;
+  }
   deleteBefore(timeMs) {
     this.#run("DELETE FROM $rows WHERE time < ?", timeMs);
   }
@@ -6393,7 +6418,85 @@ var IdleFiles = class {
 var import_api16 = require("./client.js");
 
 // streams/runtime/task-set.ts
+var import_node_async_hooks = __toESM(require_node_async_hooks(), 1);
 var import_api14 = require("./client.js");
+
+// streams/state/committed-rows.ts
+var COMMIT_AT_BYTES = 16 * 1024 * 1024;
+var MAX_BYTES = 4 * COMMIT_AT_BYTES;
+var ROW_BYTES = 120;
+var PAGE_ROWS = 256;
+var CommittedRows = class {
+  /** 0 while the store has no uncommitted update. */
+  keptBytes = 0;
+  #latest;
+  /** Undefined for a key that had no row. */
+  #replaced = /* @__PURE__ */ new Map();
+  /** Updated keys whose committed row is still in the table. Most are committed before anybody needs that row. */
+  #unread = /* @__PURE__ */ new Set();
+  /** A scan of the table misses these keys. */
+  #deleted = /* @__PURE__ */ new Set();
+  #expiredBeforeMs = -Infinity;
+  constructor(latest) {
+    this.#latest = latest;
+  }
+  /** Takes the row that an update is about to replace. Only the first one of a key counts. */
+  keep(key, row) {
+    if (this.keptBytes > MAX_BYTES || this.#replaced.has(key) || this.#unread.has(key)) return;
+    this.keptBytes += ROW_BYTES + key.length;
+    if (row === "in the table") this.#unread.add(key);
+    else this.#add(key, row);
+  }
+  noteDelete(key) {
+    if (this.keptBytes <= MAX_BYTES) this.#deleted.add(key);
+  }
+  /** Call it before updates reach the table. */
+  readFromTable() {
+    if (this.#unread.size === 0) return;
+    for (const key of this.#unread)
+      if (this.keptBytes <= MAX_BYTES) this.#add(key, this.#latest.table.get(key));
+    this.#unread = /* @__PURE__ */ new Set();
+  }
+  /** All updates so far are committed, and so is this expiry. */
+  reset(expiredBeforeMs) {
+    this.#expiredBeforeMs = expiredBeforeMs;
+    if (this.keptBytes === 0) return;
+    this.keptBytes = 0;
+    [this.#replaced, this.#unread, this.#deleted] = [/* @__PURE__ */ new Map(), /* @__PURE__ */ new Set(), /* @__PURE__ */ new Set()];
+  }
+  get(key) {
+    this.#needAll();
+    return this.#committed(key, this.#unread.has(key) ? this.#latest.table.get(key) : this.#latest.get(key));
+  }
+  /** Each page is of one commit. */
+  *range(from = "", to) {
+    for (; ; ) {
+      this.#latest.save();
+      this.#needAll();
+      const page = this.#latest.table.byKey(from, to, PAGE_ROWS);
+      const end = page.length < PAGE_ROWS ? to : page.at(-1).key;
+      const rows = new Map(page.map((row) => [row.key, row]));
+      for (const key of this.#deleted) if (key >= from && key <= (end ?? key)) rows.set(key, void 0);
+      yield* [...rows.keys()].sort().flatMap((key) => this.#committed(key, rows.get(key)) ?? []);
+      if (page.length < PAGE_ROWS) return;
+      from = `${end}\0`;
+    }
+  }
+  #add(key, row) {
+    this.#replaced.set(key, row);
+    this.keptBytes += row?.value.length ?? 0;
+  }
+  #committed(key, otherwise) {
+    const row = this.#replaced.has(key) ? this.#replaced.get(key) : otherwise;
+    return row && this.#latest.table.isAlive(row, this.#expiredBeforeMs) ? row : void 0;
+  }
+  #needAll() {
+    if (this.keptBytes > MAX_BYTES)
+      throw new StoreUnavailableError(
+        `${this.#latest.table.what} is committing a large change. Try again soon.`
+      );
+  }
+};
 
 // streams/state/restore-buffer.ts
 var [KEY_SIZE_AT, VALUE_SIZE_AT, KEY_AT] = [8, 12, 16];
@@ -6521,6 +6624,8 @@ var [FIRST_PAGE_ROWS, MAX_PAGE_ROWS] = [4, 256];
 var NO_HEADERS = Object.freeze([]);
 var RowStore = class {
   table;
+  /** For queries. It differs from the store only after a first `markCommitted`. */
+  committed;
   #memory;
   #entries = /* @__PURE__ */ new Map();
   #unflushed = [];
@@ -6531,11 +6636,17 @@ var RowStore = class {
   #lastRead;
   #updates = 0;
   #expiredBeforeMs = -Infinity;
+  #keepsCommitted = false;
   #owner;
   #listener;
   constructor(table, memory) {
     this.table = table;
     this.#memory = memory;
+    this.committed = new CommittedRows({
+      table,
+      get: (key) => this.#read(key),
+      save: () => this.#saveChanges()
+    });
   }
   get isFlushed() {
     return this.#unflushed.length === 0;
@@ -6555,11 +6666,13 @@ var RowStore = class {
     this.#owner = owner;
     this.#listener = void 0;
   }
+  /** Kafka has committed all updates so far. */
+  markCommitted() {
+    this.#keepsCommitted = this.table.plan.query !== void 0;
+    this.committed.reset(this.#expiredBeforeMs);
+  }
   get(key) {
-    const entry = this.#lastRead = this.#entries.get(key);
-    if (entry === void 0) this.#saveRestored();
-    const row = entry === void 0 ? this.table.get(key) : rowOf(entry);
-    if (entry === void 0 && !this.#memory.isFull) this.#add(key, row);
+    const row = this.#read(key);
     return row !== void 0 && this.#isAlive(row) ? row : void 0;
   }
   range(from = "", to) {
@@ -6584,6 +6697,10 @@ var RowStore = class {
     const entry = known ?? this.#add(key, isHeld ? this.table.get(key) : void 0);
     if (isHeld) this.#hold(entry, cause?.timestamp ?? timestamp, cause?.headers ?? NO_HEADERS, owner.place());
     if (entry.sequence === 0) this.#unflushed.push(entry);
+    if (this.#keepsCommitted) {
+      if (entry.sequence === 0) this.committed.keep(key, known || isHeld ? rowOf(entry) : "in the table");
+      if (value === null) this.committed.noteDelete(key);
+    }
     this.#change(entry, value, timestamp);
     entry.sequence = this.#updates;
     if (isHeld || !this.#memory.isOverdrawn) return;
@@ -6647,6 +6764,15 @@ var RowStore = class {
     this.#unflushed = [];
     this.#unsaved = [];
     this.#expiredBeforeMs = -Infinity;
+    this.committed.reset(-Infinity);
+  }
+  #read(key) {
+    const entry = this.#lastRead = this.#entries.get(key);
+    if (entry !== void 0) return rowOf(entry);
+    this.#saveRestored();
+    const row = this.table.get(key);
+    if (!this.#memory.isFull) this.#add(key, row);
+    return row;
   }
   #keepOnly(kept) {
     for (const entry of this.#entries.values()) this.#memory.usedBytes -= bytesOf4(entry);
@@ -6691,6 +6817,7 @@ var RowStore = class {
   #saveChanges() {
     this.#saveRestored();
     if (this.#unsaved.length === 0) return;
+    this.committed.readFromTable();
     this.table.write(this.#unsaved.sort((a, b) => a.key < b.key ? -1 : 1));
     for (const entry of this.#unsaved) entry.isUnsaved = false;
     this.#unsaved = [];
@@ -6719,7 +6846,7 @@ var RowStore = class {
     }
   }
   #isAlive(row) {
-    return this.#expiredBeforeMs === -Infinity || this.table.plan.timeOf(row) >= this.#expiredBeforeMs;
+    return this.table.isAlive(row, this.#expiredBeforeMs);
   }
 };
 function rowOf({ key, value, timestamp }) {
@@ -6755,6 +6882,14 @@ var TaskState = class {
   }
   store(name) {
     return this.stores.find(({ table }) => table.plan.name === name);
+  }
+  /** The size of the committed rows that the open transaction has replaced. */
+  get keptBytes() {
+    return this.stores.reduce((sum2, { committed }) => sum2 + committed.keptBytes, 0);
+  }
+  /** Queries see the stores as they are now, until the next call. */
+  markCommitted() {
+    for (const store of this.stores) store.markCommitted();
   }
   limitPages(bytes2) {
     this.#file?.limitPages(bytes2);
@@ -7083,6 +7218,10 @@ var Task = class {
   }
   get hasDeferred() {
     return this.#deferred.size > 0;
+  }
+  /** Whether its stores have updates that queries do not see yet. */
+  get hasUncommitted() {
+    return this.#state.keptBytes > 0;
   }
   /** The earliest turn that deferred work may still write. */
   get deferredTurnMs() {
@@ -8106,6 +8245,8 @@ var RunningTask = class {
   #tableWait;
   #processed = 0;
   #notedLag = Infinity;
+  /** Whether it had lag at its last commit. */
+  #wasBehind = true;
   #latestTurnMs = -1;
   /** The turns at which strides ended that the slowest reader has not passed yet. */
   #strides = [];
@@ -8162,10 +8303,10 @@ var RunningTask = class {
   get isAheadOfOffsets() {
     return this.committed.map(({ metadata = "" }) => decodeMetadata(metadata)?.marks ?? []).some((marks) => Sorter.isNeeded(marks) || WaitingRows.isNeeded(marks));
   }
-  /** The offsets that it has yet to process. Infinity before the first fetch. */
+  /** The offsets that it has yet to process. Infinity before the first fetch. A backlog ends only when queries see its results. */
   get lag() {
-    const waiting = this.task.inputs.reduce((sum2, input) => sum2 + this.#waitingIn(input), 0);
-    return waiting + Math.max(this.#notedLag, this.#consumerLag()) + (this.task.hasDeferred ? 1 : 0);
+    const lag = this.#backlog() + Math.max(this.#notedLag, this.#consumerLag());
+    return lag || Number(this.#wasBehind && this.task.hasUncommitted);
   }
   get delay() {
     if (this.#holder === void 0 || this.#held === void 0) return void 0;
@@ -8175,6 +8316,9 @@ var RunningTask = class {
   /** Until the next call, `lag` counts at least the offsets that the consumer has yet to read now. */
   noteLag() {
     this.#notedLag = this.#consumerLag();
+  }
+  noteCommit() {
+    this.#wasBehind = this.#backlog() + this.#notedLag > 0;
   }
   /** Returns the function that takes the fetched records of this topic. */
   receiverOf(topic) {
@@ -8271,6 +8415,12 @@ var RunningTask = class {
   }
   #waitingIn(input) {
     return input.length + (this.#sorters.get(input)?.length ?? 0);
+  }
+  #backlog() {
+    return this.task.inputs.reduce(
+      (sum2, input) => sum2 + this.#waitingIn(input),
+      Number(this.task.hasDeferred)
+    );
   }
   #consumerLag() {
     return this.task.inputs.reduce((sum2, input) => sum2 + (this.#consumer.lag(input) ?? Infinity), 0);
@@ -8601,6 +8751,7 @@ ${topics.confirmAdvice("the table does not need these rows", topic, "--to-earlie
 // streams/runtime/task-set.ts
 var RECORD_OVERHEAD_BYTES = 512;
 var DAY_MS4 = 864e5;
+var callersTransaction = new import_node_async_hooks.AsyncLocalStorage();
 var TaskSet = class {
   running = [];
   tableInputs;
@@ -8613,6 +8764,7 @@ var TaskSet = class {
   #plans;
   #replicas = /* @__PURE__ */ new Map();
   #globalFeeds = /* @__PURE__ */ new Map();
+  #transaction = /* @__PURE__ */ Symbol();
   #isChecking = false;
   constructor(context, consumer, writer, alarm) {
     const { settings, topology, topics, folder, memory, badRecords } = context;
@@ -8659,6 +8811,24 @@ var TaskSet = class {
   }
   get isRestoring() {
     return this.globals === void 0 || [...this.#replicas.values()].some(({ duty }) => duty && !duty.running);
+  }
+  /** Whether the caller is a part of the open transaction. If that is aborted, so are the results of what the caller has read. */
+  get isInTransaction() {
+    return callersTransaction.getStore() === this.#transaction;
+  }
+  /** Whether the stores keep so many replaced rows for queries that a commit is due. */
+  get isFull() {
+    return sum(Array.from(this.#replicas.values(), ({ state }) => state.keptBytes)) > COMMIT_AT_BYTES;
+  }
+  inTransaction(work) {
+    return callersTransaction.run(this.#transaction, work);
+  }
+  /** Kafka has committed every update, so queries may see them. */
+  markCommitted() {
+    if (!this.#context.settings.isExactlyOnce) return;
+    this.#transaction = /* @__PURE__ */ Symbol();
+    for (const { state } of this.#replicas.values()) state.markCommitted();
+    for (const running of this.running) running.noteCommit();
   }
   /** The stores of a running task. */
   stateOf(id) {
@@ -8769,6 +8939,7 @@ var TaskSet = class {
       this.#restorer.unfollow(feeds);
       for (const feed of feeds) this.#context.topics.checkWhole(feed, duty.starts);
       state.checkpoint();
+      if (this.#context.settings.isExactlyOnce) state.markCommitted();
       for (const start2 of duty.starts) this.#consumer.seek(start2, start2.offset);
       const committed = new Map(duty.starts.map(({ topic, metadata = "" }) => [topic, metadata]));
       const task = new Task(plan, partition, committed, state, this.#host);
@@ -8993,6 +9164,8 @@ var Shift = class {
   writer;
   /** Whether it has committed a record. */
   hasProgressed = false;
+  /** The records whose effects queries see. */
+  processed = 0;
   #context;
   #consumer;
   #watermarks;
@@ -9000,6 +9173,7 @@ var Shift = class {
   #failure;
   #committed = [];
   #hasProcessed = false;
+  #uncommitted = 0;
   #commitAtMs = 0;
   #checkpointAtMs = performance.now() + CHECKPOINT_MS;
   #purgeAtMs;
@@ -9019,7 +9193,7 @@ var Shift = class {
     this.#failure ??= { error };
     this.wake();
   };
-  /** Polls, processes for a while, and commits if that is due. Returns the number of processed records. */
+  /** Polls, processes for a while, and commits if that is due. */
   async step() {
     const records = await this.#consumer.poll({ timeoutMs: this.#waitMs(), signal: this.#bell.signal });
     this.#answerBell();
@@ -9031,16 +9205,18 @@ var Shift = class {
     this.tasks.startRestored();
     if (this.tasks.running.length > count) await this.commit();
     this.#learn();
-    const processed = this.tasks.globals === void 0 || this.#isSettling ? 0 : this.#process();
+    const mayProcess = this.tasks.globals !== void 0 && !this.#isSettling;
+    const processed = mayProcess ? this.tasks.inTransaction(() => this.#process()) : 0;
     this.#hasProcessed ||= processed > 0;
+    if (this.#context.settings.isExactlyOnce) this.#uncommitted += processed;
+    else this.processed += processed;
     for (const running of this.tasks.running) running.regulate();
     if (!this.writer.hasRoom) await this.writer.room();
-    if (performance.now() >= this.#commitAtMs || this.writer.isFull) {
+    if (performance.now() >= this.#commitAtMs || this.writer.isFull || this.tasks.isFull) {
       this.#isSettling = !this.#trySettling();
       if (!this.#isSettling) await this.commit();
     }
     this.#noteLags();
-    return processed;
   }
   async commit({ withFiles = false } = {}) {
     const { tasks, writer } = this;
@@ -9062,6 +9238,9 @@ var Shift = class {
       this.#committed = offsets;
       this.hasProgressed ||= hasWork;
     }
+    tasks.markCommitted();
+    this.processed += this.#uncommitted;
+    this.#uncommitted = 0;
     this.#throwFailure();
     if (withFiles || performance.now() >= this.#checkpointAtMs) {
       tasks.checkpoint();
@@ -9133,10 +9312,12 @@ var Shift = class {
     }
   }
   #trySettling() {
-    for (const { task } of this.tasks.running) {
-      task.takeResults();
-      task.flush();
-    }
+    this.tasks.inTransaction(() => {
+      for (const { task } of this.tasks.running) {
+        task.takeResults();
+        task.flush();
+      }
+    });
     return this.tasks.running.every(({ task }) => task.isSettled);
   }
   #positions() {
@@ -9188,11 +9369,11 @@ var TAKE_OVER_MS = 6e4;
 var Worker = class {
   /** All processes, by the latest rebalance. */
   peers = [];
-  processed = 0;
   #context;
   #consumer;
   #idleFiles;
   #shift;
+  #processedBefore = 0;
   #isSubscribed = false;
   #warmups = [];
   #choresAtMs = 0;
@@ -9224,6 +9405,9 @@ var Worker = class {
   }
   get tasks() {
     return this.#shift?.tasks;
+  }
+  get processed() {
+    return this.#processedBefore + (this.#shift?.processed ?? 0);
   }
   get state() {
     if (performance.now() - this.#context.topics.heardAtMs > this.#consumer.settings.sessionTimeoutMs + CHORES_MS)
@@ -9283,7 +9467,7 @@ var Worker = class {
     while (!stop.aborted) {
       if (!this.#isSubscribed && shift.tasks.globals !== void 0) this.#subscribe();
       try {
-        this.processed += await shift.step();
+        await shift.step();
       } catch (error) {
         if (error instanceof import_api17.NoPositionError && this.#context.topics.tables.get(error.topic) === "captured")
           throw await shift.tasks.tableInputs.lossIn(error.topic);
@@ -9304,6 +9488,7 @@ var Worker = class {
   }
   async #endShift() {
     const shift = this.#shift;
+    this.#processedBefore = this.processed;
     this.#shift = void 0;
     this.#consumer.pause();
     shift?.tasks.close();

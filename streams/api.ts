@@ -40,9 +40,8 @@ export type { ForeignKeyOptions, GlobalKTable, KGroupedTable, KTable } from './d
 export type { SessionOptions, SlidingOptions, WindowOptions } from './dsl/windows.ts'
 
 export type { Duration } from './duration.ts'
-export { type Place, StreamsError } from './errors.ts'
+export { type Place, StoreUnavailableError, StreamsError } from './errors.ts'
 export { type ClusterStoreView, KafkaStreams, type StreamsStatus } from './kafka-streams.ts'
-export { StoreUnavailableError } from './runtime/queries.ts'
 export type { RestoreProgress, StreamsConfig } from './runtime/settings.ts'
 export type { Delay } from './runtime/running-task.ts'
 export type { TaskStatus } from './runtime/task-set.ts'

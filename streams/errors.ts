@@ -37,3 +37,8 @@ export function reasonOf(error: unknown): string {
 export function timeText(ms: number): string {
   return new Date(ms).toJSON() ?? String(ms)
 }
+
+/** The store is restoring or committing a large change, or another process has it. A later try may succeed. */
+export class StoreUnavailableError extends Error {
+  override readonly name = 'StoreUnavailableError'
+}

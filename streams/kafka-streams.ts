@@ -3,11 +3,11 @@ import { randomUUID } from 'node:crypto'
 
 import { ClosedError, Cluster, type KafkaError, listGroupOffsets } from '../client/api.ts'
 import { STOP_TIMEOUT_MS, type StopOptions, withStop } from '../client/stop-signal.ts'
-import { StreamsError } from './errors.ts'
+import { StoreUnavailableError, StreamsError } from './errors.ts'
 import { pack } from './packed.ts'
 import { explained, withResetAdvice } from './runtime/failures.ts'
 import { previewInputs } from './runtime/preview.ts'
-import { Queries, StoreUnavailableError } from './runtime/queries.ts'
+import { Queries } from './runtime/queries.ts'
 import { type QueryServer, serveQueries } from './runtime/query-server.ts'
 import { Schemas } from './runtime/schemas.ts'
 import { type Settings, settingsOf, type StreamsConfig } from './runtime/settings.ts'
@@ -28,7 +28,7 @@ export interface StreamsStatus {
   readonly state: 'new' | 'joining' | 'restoring' | 'running' | 'disconnected' | 'closed' | 'failed'
   /** The tasks of this process. */
   readonly tasks: readonly TaskStatus[]
-  /** The counts are of this process since its start. They include the records that it has repeated after a failure. */
+  /** The counts are of this process since its start. They include repeats after a failure. With transactions, `processed` counts a record at its commit. */
   readonly processed: number
   readonly badRecords: Readonly<BadRecordCounts>
   /** The records of streams, and the foreign keys, that have found no row in a joined table, in inner and in left joins. */

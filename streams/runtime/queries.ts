@@ -2,17 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { partitionOfKey } from '../../client/api.ts'
-import { reasonOf } from '../errors.ts'
+import { reasonOf, StoreUnavailableError } from '../errors.ts'
 import { type Packed, unpack } from '../packed.ts'
 import { queryOf } from '../state/store-view.ts'
-import { changelogName, type ReadableRows, type Row, sourcesOf } from '../topology/plan.ts'
+import { changelogName, type QueriedRows, type Row, sourcesOf } from '../topology/plan.ts'
 import type { StreamsContext } from './context.ts'
 import type { Worker } from './worker.ts'
-
-/** The store is restoring, or another process has it. A later try may succeed. */
-export class StoreUnavailableError extends Error {
-  override readonly name = 'StoreUnavailableError'
-}
 
 export interface Question {
   readonly store: string
@@ -36,7 +31,7 @@ export class Queries {
   }
 
   /** The parts of the store in this process that may have the key. Throws at the end if another part may have it. */
-  *localParts(store: string, key?: Packed): Generator<ReadableRows> {
+  *localParts(store: string, key?: Packed): Generator<QueriedRows> {
     const tasks = this.#tasksOf(store, key)
     for (const task of tasks) {
       const rows = this.#rowsOf(store, task)
@@ -118,9 +113,11 @@ export class Queries {
     )
   }
 
-  #rowsOf(store: string, task: string): ReadableRows | undefined {
+  #rowsOf(store: string, task: string): QueriedRows | undefined {
     const { tasks } = this.#worker
-    return (task === GLOBAL ? tasks?.globals : tasks?.stateOf(task))?.store(store)
+    if (task === GLOBAL) return tasks?.globals?.store(store)
+    const rows = tasks?.stateOf(task)?.store(store)
+    return this.#context.settings.isExactlyOnce && !tasks?.isInTransaction ? rows?.committed : rows
   }
 
   #ownerOf(task: string): Worker['peers'][number] | undefined {

@@ -13,11 +13,11 @@ import os from 'node:os'
 import { askedName, isOwnName } from '../../common/http/host.ts'
 import { serve } from '../../common/http/server.ts'
 import { ConfigError } from '../../client/api.ts'
-import { reasonOf } from '../errors.ts'
+import { reasonOf, StoreUnavailableError } from '../errors.ts'
 import { pack, type Packed } from '../packed.ts'
 import { queryOf } from '../state/store-view.ts'
 import type { StoreQuery } from '../topology/plan.ts'
-import { type Queries, StoreUnavailableError } from './queries.ts'
+import type { Queries } from './queries.ts'
 import type { StreamsContext } from './context.ts'
 
 export interface QueryServer {

@@ -57,6 +57,8 @@ export class RunningTask {
   #tableWait: TableWait | undefined
   #processed = 0
   #notedLag = Infinity
+  /** Whether it had lag at its last commit. */
+  #wasBehind = true
   #latestTurnMs = -1
   /** The turns at which strides ended that the slowest reader has not passed yet. */
   #strides: number[] = []
@@ -141,10 +143,10 @@ export class RunningTask {
       .some((marks) => Sorter.isNeeded(marks) || WaitingRows.isNeeded(marks))
   }
 
-  /** The offsets that it has yet to process. Infinity before the first fetch. */
+  /** The offsets that it has yet to process. Infinity before the first fetch. A backlog ends only when queries see its results. */
   get lag(): number {
-    const waiting = this.task.inputs.reduce((sum, input) => sum + this.#waitingIn(input), 0)
-    return waiting + Math.max(this.#notedLag, this.#consumerLag()) + (this.task.hasDeferred ? 1 : 0)
+    const lag = this.#backlog() + Math.max(this.#notedLag, this.#consumerLag())
+    return lag || Number(this.#wasBehind && this.task.hasUncommitted)
   }
 
   get delay(): Delay | undefined {
@@ -156,6 +158,10 @@ export class RunningTask {
   /** Until the next call, `lag` counts at least the offsets that the consumer has yet to read now. */
   noteLag(): void {
     this.#notedLag = this.#consumerLag()
+  }
+
+  noteCommit(): void {
+    this.#wasBehind = this.#backlog() + this.#notedLag > 0
   }
 
   /** Returns the function that takes the fetched records of this topic. */
@@ -263,6 +269,13 @@ export class RunningTask {
 
   #waitingIn(input: Input): number {
     return input.length + (this.#sorters.get(input)?.length ?? 0)
+  }
+
+  #backlog(): number {
+    return this.task.inputs.reduce(
+      (sum, input) => sum + this.#waitingIn(input),
+      Number(this.task.hasDeferred),
+    )
   }
 
   #consumerLag(): number {

@@ -30,6 +30,8 @@ export class Shift {
   readonly writer: Writer
   /** Whether it has committed a record. */
   hasProgressed = false
+  /** The records whose effects queries see. */
+  processed = 0
   readonly #context: StreamsContext
   readonly #consumer: Consumer
   readonly #watermarks: Watermarks
@@ -37,6 +39,7 @@ export class Shift {
   #failure: { readonly error: unknown } | undefined
   #committed: readonly PartitionOffset[] = []
   #hasProcessed = false
+  #uncommitted = 0
   #commitAtMs = 0
   #checkpointAtMs = performance.now() + CHECKPOINT_MS
   #purgeAtMs: number
@@ -60,8 +63,8 @@ export class Shift {
     this.wake()
   }
 
-  /** Polls, processes for a while, and commits if that is due. Returns the number of processed records. */
-  async step(): Promise<number> {
+  /** Polls, processes for a while, and commits if that is due. */
+  async step(): Promise<void> {
     const records = await this.#consumer.poll({ timeoutMs: this.#waitMs(), signal: this.#bell.signal })
     this.#answerBell()
     const admitted = this.#context.schemas.admit(this.#consumer, records)
@@ -73,17 +76,19 @@ export class Shift {
     // A start at the latest offset must be committed, or a crash would skip the records since then.
     if (this.tasks.running.length > count) await this.commit()
     this.#learn()
-    const processed = this.tasks.globals === undefined || this.#isSettling ? 0 : this.#process()
+    const mayProcess = this.tasks.globals !== undefined && !this.#isSettling
+    const processed = mayProcess ? this.tasks.inTransaction(() => this.#process()) : 0
     this.#hasProcessed ||= processed > 0
+    if (this.#context.settings.isExactlyOnce) this.#uncommitted += processed
+    else this.processed += processed
     for (const running of this.tasks.running) running.regulate()
     if (!this.writer.hasRoom) await this.writer.room()
-    if (performance.now() >= this.#commitAtMs || this.writer.isFull) {
+    if (performance.now() >= this.#commitAtMs || this.writer.isFull || this.tasks.isFull) {
       // The consumer must go on polling, however long the calls take.
       this.#isSettling = !this.#trySettling()
       if (!this.#isSettling) await this.commit()
     }
     this.#noteLags()
-    return processed
   }
 
   async commit({ withFiles = false } = {}): Promise<void> {
@@ -110,6 +115,9 @@ export class Shift {
       this.#committed = offsets
       this.hasProgressed ||= hasWork
     }
+    tasks.markCommitted()
+    this.processed += this.#uncommitted
+    this.#uncommitted = 0
     this.#throwFailure()
     if (withFiles || performance.now() >= this.#checkpointAtMs) {
       tasks.checkpoint()
@@ -189,10 +197,12 @@ export class Shift {
   }
 
   #trySettling(): boolean {
-    for (const { task } of this.tasks.running) {
-      task.takeResults()
-      task.flush()
-    }
+    this.tasks.inTransaction(() => {
+      for (const { task } of this.tasks.running) {
+        task.takeResults()
+        task.flush()
+      }
+    })
     return this.tasks.running.every(({ task }) => task.isSettled)
   }
 

@@ -4,6 +4,8 @@
  *   standby ──the group gives its partitions──> restoring ──its stores reach the end──> running
  *      ^─────────────────the group takes them──────┴───────────────────────────────────────┘
  */
+import { AsyncLocalStorage } from 'node:async_hooks'
+
 import {
   type Consumer,
   EARLIEST,
@@ -12,6 +14,7 @@ import {
   type PartitionOffset,
   type TopicPartition,
 } from '../../client/api.ts'
+import { COMMIT_AT_BYTES } from '../state/committed-rows.ts'
 import { TaskState } from '../state/task-state.ts'
 import type { InputRecord, TaskHost } from '../tasks/host.ts'
 import { Task } from '../tasks/task.ts'
@@ -60,6 +63,8 @@ interface Duty {
 /** What a batch adds to the content of a record, with room for the lengths of headers. */
 const RECORD_OVERHEAD_BYTES = 512
 const DAY_MS = 86_400_000
+/** The transaction of the step that has started the code in hand, also after an `await`. */
+const callersTransaction = new AsyncLocalStorage<symbol>()
 
 export class TaskSet {
   running: RunningTask[] = []
@@ -73,6 +78,7 @@ export class TaskSet {
   readonly #plans: ReadonlyMap<string, Subtopology>
   readonly #replicas = new Map<string, Replica>()
   readonly #globalFeeds = new Map<string, Feed>()
+  #transaction = Symbol()
   #isChecking = false
 
   constructor(context: StreamsContext, consumer: Consumer, writer: Writer, alarm: Alarm) {
@@ -124,6 +130,28 @@ export class TaskSet {
     return (
       this.globals === undefined || [...this.#replicas.values()].some(({ duty }) => duty && !duty.running)
     )
+  }
+
+  /** Whether the caller is a part of the open transaction. If that is aborted, so are the results of what the caller has read. */
+  get isInTransaction(): boolean {
+    return callersTransaction.getStore() === this.#transaction
+  }
+
+  /** Whether the stores keep so many replaced rows for queries that a commit is due. */
+  get isFull(): boolean {
+    return sum(Array.from(this.#replicas.values(), ({ state }) => state.keptBytes)) > COMMIT_AT_BYTES
+  }
+
+  inTransaction<T>(work: () => T): T {
+    return callersTransaction.run(this.#transaction, work)
+  }
+
+  /** Kafka has committed every update, so queries may see them. */
+  markCommitted(): void {
+    if (!this.#context.settings.isExactlyOnce) return
+    this.#transaction = Symbol()
+    for (const { state } of this.#replicas.values()) state.markCommitted()
+    for (const running of this.running) running.noteCommit()
   }
 
   /** The stores of a running task. */
@@ -260,6 +288,7 @@ export class TaskSet {
       this.#restorer.unfollow(feeds)
       for (const feed of feeds) this.#context.topics.checkWhole(feed, duty.starts)
       state.checkpoint()
+      if (this.#context.settings.isExactlyOnce) state.markCommitted()
       for (const start of duty.starts) this.#consumer.seek(start, start.offset)
       const committed = new Map(duty.starts.map(({ topic, metadata = '' }) => [topic, metadata]))
       const task = new Task(plan, partition, committed, state, this.#host)

@@ -33,11 +33,11 @@ const TAKE_OVER_MS = 60_000
 export class Worker {
   /** All processes, by the latest rebalance. */
   peers: readonly Peer[] = []
-  processed = 0
   readonly #context: StreamsContext
   readonly #consumer: Consumer
   readonly #idleFiles: IdleFiles
   #shift: Shift | undefined
+  #processedBefore = 0
   #isSubscribed = false
   #warmups: readonly string[] = []
   #choresAtMs = 0
@@ -71,6 +71,10 @@ export class Worker {
 
   get tasks(): TaskSet | undefined {
     return this.#shift?.tasks
+  }
+
+  get processed(): number {
+    return this.#processedBefore + (this.#shift?.processed ?? 0)
   }
 
   get state(): 'joining' | 'restoring' | 'running' | 'disconnected' {
@@ -138,7 +142,7 @@ export class Worker {
       // A process that still loads its global tables would only hold up its tasks.
       if (!this.#isSubscribed && shift.tasks.globals !== undefined) this.#subscribe()
       try {
-        this.processed += await shift.step()
+        await shift.step()
       } catch (error) {
         if (error instanceof NoPositionError && this.#context.topics.tables.get(error.topic) === 'captured')
           throw await shift.tasks.tableInputs.lossIn(error.topic)
@@ -160,6 +164,7 @@ export class Worker {
 
   async #endShift(): Promise<void> {
     const shift = this.#shift
+    this.#processedBefore = this.processed
     this.#shift = undefined
     this.#consumer.pause()
     shift?.tasks.close()

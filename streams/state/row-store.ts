@@ -9,6 +9,7 @@
 import type { Place } from '../errors.ts'
 import { pack, type Packed } from '../packed.ts'
 import type { Header, HeldUpdate, Row, Rows, StreamRecord } from '../topology/plan.ts'
+import { CommittedRows } from './committed-rows.ts'
 import type { Memory } from './memory.ts'
 import { RestoreBuffer } from './restore-buffer.ts'
 import type { Change, Table } from './state-file.ts'
@@ -65,6 +66,8 @@ const NO_HEADERS: readonly Header[] = Object.freeze([])
 
 export class RowStore implements Rows {
   readonly table: Table
+  /** For queries. It differs from the store only after a first `markCommitted`. */
+  readonly committed: CommittedRows
   readonly #memory: Memory
   readonly #entries = new Map<Packed, Entry>()
   #unflushed: Entry[] = []
@@ -75,12 +78,18 @@ export class RowStore implements Rows {
   #lastRead: Entry | undefined
   #updates = 0
   #expiredBeforeMs = -Infinity
+  #keepsCommitted = false
   #owner: StoreOwner | undefined
   #listener: ((update: HeldUpdate) => void) | undefined
 
   constructor(table: Table, memory: Memory) {
     this.table = table
     this.#memory = memory
+    this.committed = new CommittedRows({
+      table,
+      get: (key) => this.#read(key),
+      save: () => this.#saveChanges(),
+    })
   }
 
   get isFlushed(): boolean {
@@ -106,11 +115,14 @@ export class RowStore implements Rows {
     this.#listener = undefined
   }
 
+  /** Kafka has committed all updates so far. */
+  markCommitted(): void {
+    this.#keepsCommitted = this.table.plan.query !== undefined
+    this.committed.reset(this.#expiredBeforeMs)
+  }
+
   get(key: Packed): Row | undefined {
-    const entry = (this.#lastRead = this.#entries.get(key))
-    if (entry === undefined) this.#saveRestored()
-    const row = entry === undefined ? this.table.get(key) : rowOf(entry)
-    if (entry === undefined && !this.#memory.isFull) this.#add(key, row)
+    const row = this.#read(key)
     return row !== undefined && this.#isAlive(row) ? row : undefined
   }
 
@@ -140,6 +152,10 @@ export class RowStore implements Rows {
     const entry = known ?? this.#add(key, isHeld ? this.table.get(key) : undefined)
     if (isHeld) this.#hold(entry, cause?.timestamp ?? timestamp, cause?.headers ?? NO_HEADERS, owner.place())
     if (entry.sequence === 0) this.#unflushed.push(entry)
+    if (this.#keepsCommitted) {
+      if (entry.sequence === 0) this.committed.keep(key, known || isHeld ? rowOf(entry) : 'in the table')
+      if (value === null) this.committed.noteDelete(key)
+    }
     this.#change(entry, value, timestamp)
     entry.sequence = this.#updates
     if (isHeld || !this.#memory.isOverdrawn) return
@@ -211,6 +227,16 @@ export class RowStore implements Rows {
     this.#unflushed = []
     this.#unsaved = []
     this.#expiredBeforeMs = -Infinity
+    this.committed.reset(-Infinity)
+  }
+
+  #read(key: Packed): Row | undefined {
+    const entry = (this.#lastRead = this.#entries.get(key))
+    if (entry !== undefined) return rowOf(entry)
+    this.#saveRestored()
+    const row = this.table.get(key)
+    if (!this.#memory.isFull) this.#add(key, row)
+    return row
   }
 
   #keepOnly(kept: readonly Entry[]): void {
@@ -261,6 +287,7 @@ export class RowStore implements Rows {
   #saveChanges(): void {
     this.#saveRestored()
     if (this.#unsaved.length === 0) return
+    this.committed.readFromTable()
     this.table.write(this.#unsaved.sort((a, b) => (a.key < b.key ? -1 : 1)))
     for (const entry of this.#unsaved) entry.isUnsaved = false
     this.#unsaved = []
@@ -293,7 +320,7 @@ export class RowStore implements Rows {
   }
 
   #isAlive(row: Row): boolean {
-    return this.#expiredBeforeMs === -Infinity || this.table.plan.timeOf!(row) >= this.#expiredBeforeMs
+    return this.table.isAlive(row, this.#expiredBeforeMs)
   }
 }
 

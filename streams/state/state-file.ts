@@ -227,6 +227,10 @@ export class Table {
     return this.plan.timeOf?.({ key: pack(key), value: pack(value), timestamp }) ?? null
   }
 
+  isAlive(row: Row, expiredBeforeMs: number): boolean {
+    return expiredBeforeMs === -Infinity || this.plan.timeOf!(row) >= expiredBeforeMs
+  }
+
   deleteBefore(timeMs: number): void {
     this.#run('DELETE FROM $rows WHERE time < ?', timeMs)
   }

@@ -1,6 +1,6 @@
 /** Lets an application read a store from outside of its topology. */
 import { pack, type Packed } from '../packed.ts'
-import type { ReadableRows, StoreEntry, StorePlan, StoreQuery, Topology } from '../topology/plan.ts'
+import type { QueriedRows, StoreEntry, StorePlan, StoreQuery, Topology } from '../topology/plan.ts'
 
 /** Milliseconds since the epoch. Both ends count. */
 export interface TimeRange {
@@ -39,7 +39,7 @@ export function queryOf(topology: Topology, name: string): StoreQuery {
 export function viewOf<K, V>(
   name: string,
   query: StoreQuery,
-  partitions: (key?: Packed) => Iterable<ReadableRows>,
+  partitions: (key?: Packed) => Iterable<QueriedRows>,
 ): StoreView<K, V> {
   const find = (key: K, range?: TimeRange): StoreEntry<K, V>[] => {
     const packed = pack(query.key.encode(key))

@@ -22,6 +22,16 @@ export class TaskState implements MemoryUser {
     return this.stores.find(({ table }) => table.plan.name === name)
   }
 
+  /** The size of the committed rows that the open transaction has replaced. */
+  get keptBytes(): number {
+    return this.stores.reduce((sum, { committed }) => sum + committed.keptBytes, 0)
+  }
+
+  /** Queries see the stores as they are now, until the next call. */
+  markCommitted(): void {
+    for (const store of this.stores) store.markCommitted()
+  }
+
   limitPages(bytes: number): void {
     this.#file?.limitPages(bytes)
   }

@@ -8,7 +8,7 @@
 import type { Packed } from '../packed.ts'
 import { formatOf, type Serde, type Windowed } from '../serdes.ts'
 import { tokenOf } from '../topology/lineage.ts'
-import type { NodeContext, ReadableRows, Row, Rows, StorePlan, StoreQuery } from '../topology/plan.ts'
+import type { NodeContext, Row, Rows, StorePlan, StoreQuery } from '../topology/plan.ts'
 import { Codec, int32, int64, LAST_MS, timeAt, timeBound } from './fields.ts'
 
 export interface StoreSpec {
@@ -122,7 +122,7 @@ export function sessionLayout(spec: StoreSpec, retentionMs: number): TimedLayout
     query: {
       hasWindows: true,
       key: spec.key,
-      *rowsOf(rows: ReadableRows, key, fromMs, toMs) {
+      *rowsOf(rows, key, fromMs, toMs) {
         for (const row of rows.range(key + timeBound(fromMs), key + int64(LAST_MS) + int64(LAST_MS)))
           if (row.key.length === key.length + 16 && startOf(row.key) <= toMs) yield row
       },

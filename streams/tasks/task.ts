@@ -175,6 +175,11 @@ export class Task implements StoreOwner {
     return this.#deferred.size > 0
   }
 
+  /** Whether its stores have updates that queries do not see yet. */
+  get hasUncommitted(): boolean {
+    return this.#state.keptBytes > 0
+  }
+
   /** The earliest turn that deferred work may still write. */
   get deferredTurnMs(): number {
     return Math.max(0, Math.min(...this.#deferred.values()))

@@ -13,9 +13,8 @@ export type { AsyncOptions, GlobalJoinOptions, KeyValue, KStream, ProcessOptions
 export type { ForeignKeyOptions, GlobalKTable, KGroupedTable, KTable } from './dsl/table.js';
 export type { SessionOptions, SlidingOptions, WindowOptions } from './dsl/windows.js';
 export type { Duration } from './duration.js';
-export { type Place, StreamsError } from './errors.js';
+export { type Place, StoreUnavailableError, StreamsError } from './errors.js';
 export { type ClusterStoreView, KafkaStreams, type StreamsStatus } from './kafka-streams.js';
-export { StoreUnavailableError } from './runtime/queries.js';
 export type { RestoreProgress, StreamsConfig } from './runtime/settings.js';
 export type { Delay } from './runtime/running-task.js';
 export type { TaskStatus } from './runtime/task-set.js';

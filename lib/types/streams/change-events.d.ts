@@ -1,5 +1,6 @@
 /** Decodes the keys and values of Debezium's change events. A column gets the same JavaScript value from each converter. */
 import { Buffer } from 'node:buffer';
+import { type ColumnPast } from '../common/change-headers.js';
 import { type Serde } from './serdes.js';
 import type { LastRecord } from './topology/plan.js';
 export type Fields = Record<string, unknown>;
@@ -27,6 +28,8 @@ export interface NewestColumns {
     }[];
     readonly dropped: readonly string[];
 }
+/** What an event's header says of its columns. */
+export declare function pastsOf(headers: LastRecord['headers']): Map<string, ColumnPast | null>;
 export declare function newestColumnsOf({ value: bytes, headers }: LastRecord, serde: Serde<unknown> | undefined): NewestColumns;
 /** A placeholder says that a large value has not changed. This puts the former value in its place, or throws. */
 export declare function fillPlaceholders(row: Fields | null, table?: string, former?: () => Fields | null): Fields | null;

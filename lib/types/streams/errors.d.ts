@@ -20,3 +20,7 @@ export declare function placeText({ topic, partition, offset }: Place): string;
 export declare function reasonOf(error: unknown): string;
 /** A wrong timestamp may be beyond the range of a Date. */
 export declare function timeText(ms: number): string;
+/** The store is restoring or committing a large change, or another process has it. A later try may succeed. */
+export declare class StoreUnavailableError extends Error {
+    readonly name = "StoreUnavailableError";
+}

@@ -9,7 +9,7 @@ export interface StreamsStatus {
     readonly state: 'new' | 'joining' | 'restoring' | 'running' | 'disconnected' | 'closed' | 'failed';
     /** The tasks of this process. */
     readonly tasks: readonly TaskStatus[];
-    /** The counts are of this process since its start. They include the records that it has repeated after a failure. */
+    /** The counts are of this process since its start. They include repeats after a failure. With transactions, `processed` counts a record at its commit. */
     readonly processed: number;
     readonly badRecords: Readonly<BadRecordCounts>;
     /** The records of streams, and the foreign keys, that have found no row in a joined table, in inner and in left joins. */

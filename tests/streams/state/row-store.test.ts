@@ -10,7 +10,13 @@ import type { Row, StorePlan } from '../../../streams/topology/plan.ts'
 import * as fc from '../../support/fast-check.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 
-const PLAN: StorePlan = { name: 'store', isNamed: true, shape: 'rows', timeOf: ({ timestamp }) => timestamp }
+const PLAN: StorePlan = {
+  name: 'store',
+  isNamed: true,
+  shape: 'rows',
+  query: {} as never,
+  timeOf: ({ timestamp }) => timestamp,
+}
 const newPath = tempFolder()
 const byKey = (a: Row, b: Row): number => (a.key < b.key ? -1 : 1)
 
@@ -40,6 +46,7 @@ test('reads, scans and held updates equal the model, and a crash leaves exactly 
     'delete',
     'get',
     'scan',
+    'query',
     'shed',
     'flush',
     'commit',
@@ -56,6 +63,7 @@ test('reads, scans and held updates equal the model, and a crash leaves exactly 
         changelog.length = committed.length
         ;[model, downstream] = [new Map(committed.rows), new Map(committed.rows)]
         const opened = open(path, memory, changelog)
+        opened[0].markCommitted()
         if (holds)
           opened[1].hold(({ key, row, former }) => {
             expect(former).toEqual(downstream.get(key))
@@ -82,10 +90,19 @@ test('reads, scans and held updates equal the model, and a crash leaves exactly 
               .sort((a, b) => a.timestamp - b.timestamp),
           )
         }
+        if (kind === 'query') {
+          expect(store.committed.get(key)).toEqual(new Map(committed.rows).get(key))
+          const rows = committed.rows.map(([, row]) => row).sort(byKey)
+          expect([...store.committed.range(key, value)]).toEqual(
+            rows.filter((row) => row.key >= key && row.key <= value),
+          )
+          expect([...store.committed.range()]).toEqual(rows)
+        }
         if (kind === 'flush' || kind === 'commit' || kind === 'checkpoint') {
           store.flush()
           if (holds) expect(downstream).toEqual(model)
           if (kind !== 'flush') committed = { rows: [...model], length: changelog.length }
+          if (kind !== 'flush') state.markCommitted()
           if (kind === 'checkpoint') state.checkpoint()
         }
         if (kind === 'crash') {

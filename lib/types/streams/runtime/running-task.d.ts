@@ -36,11 +36,12 @@ export declare class RunningTask {
     get awaitsWatermarks(): boolean;
     /** Whether it has processed records behind one that waits. A reader that does not know our marks would repeat them. */
     get isAheadOfOffsets(): boolean;
-    /** The offsets that it has yet to process. Infinity before the first fetch. */
+    /** The offsets that it has yet to process. Infinity before the first fetch. A backlog ends only when queries see its results. */
     get lag(): number;
     get delay(): Delay | undefined;
     /** Until the next call, `lag` counts at least the offsets that the consumer has yet to read now. */
     noteLag(): void;
+    noteCommit(): void;
     /** Returns the function that takes the fetched records of this topic. */
     receiverOf(topic: string): (record: InputRecord) => void;
     /** `positions` are the consumer's, by partition. */

@@ -1,9 +1,3 @@
-/**
- * The tasks that this process has, with their stores.
- *
- *   standby ──the group gives its partitions──> restoring ──its stores reach the end──> running
- *      ^─────────────────the group takes them──────┴───────────────────────────────────────┘
- */
 import { type Consumer, type TopicPartition } from '../../client/api.js';
 import { TaskState } from '../state/task-state.js';
 import type { InputRecord } from '../tasks/host.js';
@@ -29,6 +23,13 @@ export declare class TaskSet {
     /** The global tables, once they have reached the end that their topics had at the start. No task runs without them. */
     get globals(): TaskState | undefined;
     get isRestoring(): boolean;
+    /** Whether the caller is a part of the open transaction. If that is aborted, so are the results of what the caller has read. */
+    get isInTransaction(): boolean;
+    /** Whether the stores keep so many replaced rows for queries that a commit is due. */
+    get isFull(): boolean;
+    inTransaction<T>(work: () => T): T;
+    /** Kafka has committed every update, so queries may see them. */
+    markCommitted(): void;
     /** The stores of a running task. */
     stateOf(id: string): TaskState | undefined;
     receiverOf(partition: TopicPartition): (record: InputRecord) => void;

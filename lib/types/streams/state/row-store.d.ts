@@ -9,6 +9,7 @@
 import type { Place } from '../errors.js';
 import { type Packed } from '../packed.js';
 import type { HeldUpdate, Row, Rows, StreamRecord } from '../topology/plan.js';
+import { CommittedRows } from './committed-rows.js';
 import type { Memory } from './memory.js';
 import type { Change, Table } from './state-file.js';
 /** The running task. A store without one only follows its changelog. */
@@ -24,6 +25,8 @@ export interface StoreOwner {
 export declare class RowStore implements Rows {
     #private;
     readonly table: Table;
+    /** For queries. It differs from the store only after a first `markCommitted`. */
+    readonly committed: CommittedRows;
     constructor(table: Table, memory: Memory);
     get isFlushed(): boolean;
     get unflushedCount(): number;
@@ -31,6 +34,8 @@ export declare class RowStore implements Rows {
     get expiredBeforeMs(): number;
     latestMs(): number;
     belongTo(owner: StoreOwner | undefined): void;
+    /** Kafka has committed all updates so far. */
+    markCommitted(): void;
     get(key: Packed): Row | undefined;
     range(from?: Packed, to?: Packed): Iterable<Row>;
     between(fromMs: number, toMs: number): Iterable<Row>;

@@ -66,6 +66,7 @@ export declare class Table {
     writeBytes(changes: Iterable<ByteChange>): void;
     /** Throws for a row of another shape. */
     timeOf(key: Uint8Array, value: Uint8Array, timestamp: number): number | null;
+    isAlive(row: Row, expiredBeforeMs: number): boolean;
     deleteBefore(timeMs: number): void;
     clear(): void;
     savePosition(): void;

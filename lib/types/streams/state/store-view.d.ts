@@ -1,6 +1,6 @@
 /** Lets an application read a store from outside of its topology. */
 import { type Packed } from '../packed.js';
-import type { ReadableRows, StoreEntry, StoreQuery, Topology } from '../topology/plan.js';
+import type { QueriedRows, StoreEntry, StoreQuery, Topology } from '../topology/plan.js';
 /** Milliseconds since the epoch. Both ends count. */
 export interface TimeRange {
     readonly from?: number | undefined;
@@ -17,5 +17,5 @@ export declare function boundsOf({ from, to }?: TimeRange): [fromMs: number, toM
 /** Throws a RangeError that lists the stores. */
 export declare function queryOf(topology: Topology, name: string): StoreQuery;
 /** `partitions` returns the parts of the store that may have the key. Without a key, it returns all parts. */
-export declare function viewOf<K, V>(name: string, query: StoreQuery, partitions: (key?: Packed) => Iterable<ReadableRows>): StoreView<K, V>;
+export declare function viewOf<K, V>(name: string, query: StoreQuery, partitions: (key?: Packed) => Iterable<QueriedRows>): StoreView<K, V>;
 export declare function checkKind(name: string, { hasWindows }: StoreQuery, wantsWindows: boolean): void;

@@ -8,6 +8,10 @@ export declare class TaskState implements MemoryUser {
     /** `owner` is for messages, such as "task 1_0". */
     constructor(path: string, owner: string, plans: readonly StorePlan[], memory: Memory);
     store(name: string): RowStore | undefined;
+    /** The size of the committed rows that the open transaction has replaced. */
+    get keptBytes(): number;
+    /** Queries see the stores as they are now, until the next call. */
+    markCommitted(): void;
     limitPages(bytes: number): void;
     shed(): void;
     /** Call it only while Kafka has committed every update. */

@@ -21,6 +21,8 @@ export declare class Task implements StoreOwner {
     /** False while `mapAsync` has as many calls as it may have, or a step has deferred work. */
     get hasRoom(): boolean;
     get hasDeferred(): boolean;
+    /** Whether its stores have updates that queries do not see yet. */
+    get hasUncommitted(): boolean;
     /** The earliest turn that deferred work may still write. */
     get deferredTurnMs(): number;
     /** Whether all results of the processed records have gone to the host. Only then may the host commit. */

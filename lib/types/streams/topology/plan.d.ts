@@ -177,6 +177,7 @@ export interface ReadableRows {
     /** In the order of `timeOf`, then of the keys. */
     between(fromMs: number, toMs: number): Iterable<Row>;
 }
+export type QueriedRows = Pick<ReadableRows, 'get' | 'range'>;
 export interface Rows extends ReadableRows {
     /** null deletes the row. `cause` is the record whose timestamp and headers a held update keeps. */
     put(key: Packed, value: Packed | null, timestamp: number, cause?: StreamRecord): void;
@@ -231,7 +232,7 @@ export interface StoreQuery {
     /** The serde of the key without its window. */
     readonly key: Serde<unknown>;
     /** The row of this key, or its windows that start between the two times, or its sessions that touch them. */
-    rowsOf(rows: ReadableRows, key: Packed, fromMs: number, toMs: number): Iterable<Row>;
+    rowsOf(rows: QueriedRows, key: Packed, fromMs: number, toMs: number): Iterable<Row>;
     entryOf(row: Row): StoreEntry;
 }
 export interface StoreEntry<K = unknown, V = unknown> {
