@@ -168,6 +168,7 @@ test('a version has its differences from another one, and who can read whom', as
   ])
   expect(comparison!.problems).toEqual({ reading: [], beingRead: [expect.stringContaining('gone')] })
   await expect(web.call(getSubject, { name, version: 3 })).rejects.toMatchObject({ code: 'missing' })
+  await server.ask(`PUT /config/${name}`, { compatibilityPolicy: 'LENIENT' })
   for (const unit of ['millis', 'micros'])
     await server.register(
       name,

@@ -271,6 +271,7 @@ test('it warns of a compatible version that Java would misread', async () => {
   const { logger, lines } = recordingLogger()
   const registry = await registryOn('scales', { logger })
   const price = (scale: number) => ({ type: 'bytes', logicalType: 'decimal', precision: 9, scale })
+  await registry.ask('PUT /config/prices', { compatibilityPolicy: 'LENIENT' })
   for (const scale of [2, 4]) await registry.register('prices', price(scale))
   expect(JSON.stringify(lines.filter(({ level }) => level === 'warn'))).toMatch(/in version 1.*in version 2/)
 })

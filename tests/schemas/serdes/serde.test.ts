@@ -91,7 +91,8 @@ describe('serdes', () => {
     expect(await avro(direct(), { reader: first }).deserialize(latest)).toEqual(ORDER)
   })
 
-  test('a new version that other libraries would misread is registered, with a warning', async () => {
+  test('a new version that other libraries would misread gets a warning if the registry accepts it', async () => {
+    await direct().request('PUT', '/config/scaled-value', { compatibilityPolicy: 'LENIENT' })
     const warnings: string[] = []
     const onWarning = (text: string): void => void warnings.push(text)
     for (const [scale, unit, type] of [
