@@ -1,4 +1,4 @@
-/** Finds records that are lost or have a copy fewer: files were removed, or a disk went back. Each cause stands once, for all partitions. */
+/** Finds records that are lost or have a copy fewer: files were removed, a disk went back, or an election was unclean. Each cause stands once, for all partitions. */
 import type { PartitionLoss, RemovedRecords, RevertedRecords, Symptoms } from '../common/runtime/symptoms.ts'
 import { counted, nounFor } from '../common/runtime/words.ts'
 import type { Problem } from './known-problems.ts'
@@ -20,16 +20,18 @@ export function removalProblems(
     .flatMap(({ broker, removed = [] }) => removed.map((one) => ({ ...one, broker })))
     .sort((a, b) => urgency(b) - urgency(a) || a.topic.localeCompare(b.topic) || a.partition - b.partition)
   const { lost, open } = Object.groupBy(reports, ({ state }) => (state === 'lost' ? state : 'open'))
-  const { kept, unsure, gone } = Object.groupBy(
+  const { kept, unsure, gone, unclean } = Object.groupBy(
     brokers
       .flatMap(({ broker, reverted = [] }) => reverted.map((one) => ({ ...one, broker })))
       .sort((a, b) => a.topic.localeCompare(b.topic) || a.partition - b.partition),
-    ({ setAside }) => (setAside === undefined ? 'gone' : setAside.isUnsure ? 'unsure' : 'kept'),
+    ({ setAside, isUnclean }) =>
+      setAside ? (setAside.isUnsure ? 'unsure' : 'kept') : isUnclean ? 'unclean' : 'gone',
   )
   return [
     lost && lostRecords(lost),
     kept && setAsideRecords(kept),
     gone && olderCopies(gone),
+    unclean && uncleanElections(unclean),
     unsure && unsureRecords(unsure),
     open && incompleteReplicas(open),
   ].filter((problem) => problem !== undefined)
@@ -116,22 +118,47 @@ function readAgain(reports: readonly Reverted[], action: string): Fix {
   return fix`broker ${keeper.broker} has kept them. On its machine: [[cp ${shellWord(file)} ${copy}]], then [[kafka-dump-log --print-data-log --files ${copy}]]. ${action}. For further files: ${runbook}`
 }
 
-function olderCopies(all: readonly Reverted[]): Problem {
-  const brokers = [...new Set(all.map(({ broker }) => broker))].sort((a, b) => a - b)
-  // The furthest copy leads. The topics of users come first.
-  const reports = Array.from(
+/** Returns one report of each partition, by `choose` from their offsets. The topics of users come first. */
+function oneOfEach(all: readonly Reverted[], choose: (...offsets: number[]) => number): Reverted[] {
+  return Array.from(
     Map.groupBy(all, ({ topic, partition }) => `${topic}-${partition}`).values(),
-    (copies) => copies.reduce((best, one) => (one.offset > best.offset ? one : best)),
+    (reports) => ({ ...reports[0]!, offset: choose(...reports.map(({ offset }) => offset)) }),
   ).sort((a, b) => +a.topic.startsWith('_') - +b.topic.startsWith('_'))
+}
+
+function lostTails(reports: readonly Reverted[], what: string): Problem {
   const tails = reports
     .slice(0, NAMED_RANGES)
     .map(({ topic, partition, offset }) => `${topic}-${partition} from offset ${offset} on`)
   return {
     kind: 'records-lost',
-    about: 'older-copy',
     names: { topics: topicsOf(reports) },
     count: reports.length,
-    text: `records may be lost: ${tails.join(', ')}${more(reports.length - NAMED_RANGES, 'partition')}`,
+    text: `${what}: ${tails.join(', ')}${more(reports.length - NAMED_RANGES, 'partition')}`,
+  }
+}
+
+function uncleanElections(all: readonly Reverted[]): Problem {
+  const reports = oneOfEach(all, Math.min)
+  return {
+    ...lostTails(reports, 'records may be lost after an unclean election'),
+    about: 'unclean-election',
+    cause:
+      'kafka-leader-election or unclean.leader.election.enable let a replica lead that may lack acknowledged records.',
+    why: `what was written from that offset on before the election is gone, and its offsets are used again.${missingState(reports)}`,
+    ...say(
+      `restore the records from the bucket, or produce them again. The finding ends after 24 hours, or with its topic: ${RESTORE_RUNBOOK}#an-unclean-election-may-have-lost-records`,
+    ),
+  }
+}
+
+function olderCopies(all: readonly Reverted[]): Problem {
+  const brokers = [...new Set(all.map(({ broker }) => broker))].sort((a, b) => a - b)
+  // The furthest copy leads.
+  const reports = oneOfEach(all, Math.max)
+  return {
+    ...lostTails(reports, 'records may be lost'),
+    about: 'older-copy',
     cause: `${nounFor(brokers.length, 'broker')} ${brokers.join(', ')} started from an older copy of a disk, and no other replica was in sync.`,
     why: `what only that disk took after the copy is gone, and its offsets are used again.${missingState(reports)}`,
     ...say(

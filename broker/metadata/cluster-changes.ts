@@ -117,7 +117,10 @@ function isUnclean({ before, after }: Change): boolean {
   // A leader hands over to a replica that was passed over only if that has every acknowledged record.
   const isHandedOver =
     before.leader !== NO_LEADER && before.passedOver?.includes(after.leader) && !after.passedOver
-  return !holdersOf(before).has(after.leader) && !isHandedOver
+  // The leader was in sync, but its disk is empty.
+  const { epoch, away } = after.uncleanElection ?? {}
+  const isEmptied = epoch === after.leaderEpoch && away?.size === 0
+  return isEmptied || (!holdersOf(before).has(after.leader) && !isHandedOver)
 }
 
 function passesOver({ before, after: { passedOver = [] } }: Change): boolean {

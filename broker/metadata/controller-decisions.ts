@@ -30,9 +30,10 @@
  *
  * A replica whose log directory failed counts like one whose broker is dead. A member that came back without its
  * replica (an empty disk) counts as back, but does not lead. So does one that is *outdated*: its disk has returned to an
- * older copy. The ISR never becomes empty.
+ * older copy. An eligible replica on a disk that may be another one does not lead by itself.
+ * The ISR never becomes empty.
  */
-import { holdersOf, NONE_ELIGIBLE } from './eligible-replicas.ts'
+import { hasKeptDisk, holdersOf, NONE_ELIGIBLE } from './eligible-replicas.ts'
 import type {
   BrokerRegistration,
   LogEnd,
@@ -44,6 +45,7 @@ import type {
 import type { PartitionState } from './keys.ts'
 import { countNodes } from './nodes.ts'
 import { hasReplica, isIncomplete, isOutdated } from './unavailable-replicas.ts'
+import { uncleanElectionOf } from './unclean-election.ts'
 
 export interface Decision {
   readonly topic: string
@@ -201,6 +203,8 @@ interface Replicas {
   readonly broker: BrokerWithReplica
   /** Whether the broker came back without its replica. */
   readonly isMissing: (id: number) => boolean
+  /** Whether the replica is eligible, but its disk may have been replaced since. Such a replica is never missing. */
+  readonly isDoubtful: (id: number) => boolean
   readonly isIntact: (id: number) => boolean
   /** Whether the replica is from an older copy of its disk. */
   readonly isOld: (id: number) => boolean
@@ -219,6 +223,7 @@ function replicasOf(
   return {
     broker: brokersWithReplica(image, topicId, partition),
     isMissing: (id) => image.brokers.get(id)?.missingReplicas.get(topicId)?.has(partition.index) === true,
+    isDoubtful: (id) => !hasKeptDisk(image.brokers.get(id), partition.eligible?.get(id) ?? Infinity),
     isIntact: (id) => !isIncomplete(image.brokers.get(id), topicId, partition.index),
     isOld: (id) => isOutdated(image.brokers.get(id), topicId, partition.index),
     logEnd: (id) => image.brokers.get(id)?.logEnds?.get(topicId)?.get(partition.index),
@@ -233,7 +238,7 @@ function nextState(
   unclean: boolean,
   minInSyncReplicas = 1,
 ): PartitionState {
-  const { broker, isMissing, isIntact, isOld } = those
+  const { broker, isMissing, isDoubtful, isIntact, isOld, logEnd } = those
   const { replicas, isr, leader, stateRevision } = partition
   const alive = replicas.filter((id) => broker(id) !== undefined)
   const staying = alive.filter((id) => !broker(id)?.shuttingDown)
@@ -269,7 +274,7 @@ function nextState(
     const settled = replicas.filter((id) => !partition.addingReplicas.includes(id))
     const withRecords = preferably(
       staying,
-      alive.filter((id) => !isMissing(id)),
+      alive.filter((id) => !isMissing(id) && !(isDoubtful(id) && !logEnd(id)?.offset)),
     )
     const anybody = firstOf(
       [...isr, ...settled],
@@ -278,7 +283,8 @@ function nextState(
         settled.filter((id) => !isOld(id)),
       ),
     )
-    return { ...withNewLeader(partition, anybody, [anybody]), eligible: NONE_ELIGIBLE }
+    const uncleanElection = uncleanElectionOf(partition, (id) => !alive.includes(id))
+    return { ...withNewLeader(partition, anybody, [anybody]), eligible: NONE_ELIGIBLE, uncleanElection }
   }
   return { ...withLeader(partition, -1, isr), isrRevision: partition.isrRevision }
 }
@@ -289,7 +295,7 @@ function nextState(
  */
 function byLogEnds(
   partition: PartitionImage,
-  { broker, isMissing, isOld, logEnd, hasWaited, nodesOf }: Replicas,
+  { broker, isMissing, isDoubtful, isOld, logEnd, hasWaited, nodesOf }: Replicas,
   holding: readonly number[],
 ): PartitionState | undefined {
   const { replicas } = partition
@@ -308,6 +314,7 @@ function byLogEnds(
     const isKnown = withLogs.length === 1 || (withLogs.length > 1 && withLogs.every(logEnd))
     return isKnown ? { ...elect(withLogs, isOld), eligible: NONE_ELIGIBLE } : undefined
   }
+  if (holding.every(isDoubtful)) return undefined
   const elected = elect(holding, (id) => broker(id)!.shuttingDown)
   const isSynced = (id: number): boolean =>
     logEnd(id)?.isSynced === true && (broker(id)!.syncedSince ?? Infinity) <= holders.get(id)!

@@ -6,7 +6,7 @@
  * these replicas. The leader acknowledges nothing until a state without them is written. So each acknowledged record is
  * on all in-sync and eligible replicas, even if `min.insync.replicas` changes.
  */
-import type { PartitionImage } from './image.ts'
+import type { BrokerRegistration, PartitionImage } from './image.ts'
 import type { PartitionState } from './keys.ts'
 
 export type EligibleReplicas = ReadonlyMap<number, number>
@@ -20,6 +20,12 @@ export const NONE_ELIGIBLE: EligibleReplicas = new Map()
  */
 export function holdersOf({ isr, isrRevision, eligible = NONE_ELIGIBLE }: PartitionImage): EligibleReplicas {
   return new Map([...eligible, ...isr.map((id): [number, number] => [id, isrRevision])])
+}
+
+/** Whether the broker has lost nothing since `revision` that was on its disks. A power cut does not change that. */
+export function hasKeptDisk(broker: BrokerRegistration | undefined, revision: number): boolean {
+  const { completeSince = Infinity, syncedSince = Infinity } = broker ?? {}
+  return Math.min(completeSince, syncedSince) <= revision
 }
 
 export interface EligibleOptions {

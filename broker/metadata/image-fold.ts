@@ -473,6 +473,7 @@ function topicImage(
       isrRevision = stateRevision,
       eligible,
       passedOver,
+      uncleanElection,
     } = state?.value ?? UNWRITTEN
     return withNamedReplicas({
       index,
@@ -487,6 +488,7 @@ function topicImage(
       isrRevision,
       ...(eligible !== undefined && { eligible }),
       ...(passedOver !== undefined && { passedOver }),
+      ...(uncleanElection !== undefined && { uncleanElection }),
       ...(unreadableAt !== undefined && { unreadableAt }),
     })
   }

@@ -77,6 +77,13 @@ export interface BrokerRegistration {
   readonly revision: number
 }
 
+export interface UncleanElection {
+  /** The leader epoch that it began. */
+  readonly epoch: number
+  /** The replicas that may still return with all records, each with the last revision at which it had them. */
+  readonly away: ReadonlyMap<number, number>
+}
+
 /** One partition: its assignment from `/brokers/topics/<t>`, and `/brokers/topics/<t>/partitions/<p>/state`. */
 export interface PartitionImage {
   readonly index: number
@@ -110,6 +117,8 @@ export interface PartitionImage {
    * after a power cut. Any of their records may have been acknowledged. Each is listed until it is in sync again. Absent if there are none.
    */
   readonly passedOver?: readonly number[]
+  /** Present while the loss of an unclean election is not reported yet (unclean-election.ts). */
+  readonly uncleanElection?: UncleanElection | undefined
   /**
    * Revision of a later state that this broker cannot read. The last readable state stays in force. No broker may
    * overwrite the unreadable one, since it may contain a decision. Normally absent.

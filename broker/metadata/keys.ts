@@ -4,7 +4,7 @@
  *
  * Fields that znodes do not have: `node`, `shutting_down`, `short_of_space`, `stalled`, `offline_replicas`, `missing_replicas`,
  * `incomplete_replicas`, `outdated_replicas`, `complete_since`, `synced_since`, `log_ends`, `more_log_ends`, `topic_keys`, `can_drain`,
- * `share_groups` and `missing_keys` of a broker; `isr_revision` and `eligible` of a partition's state.
+ * `share_groups` and `missing_keys` of a broker; `isr_revision`, `eligible`, `passed_over` and `unclean_election` of a partition's state.
  */
 import type { AclResource } from '../../common/protocol/acl-codes.ts'
 import { type QuotaEntity, quotaEntityOf } from './client-quotas.ts'
@@ -16,6 +16,7 @@ import type {
   MissingKey,
   PartitionAssignment,
   PartitionImage,
+  UncleanElection,
 } from './image.ts'
 import { array, integer, object, parseObject } from './json-values.ts'
 import { aclResourceOf, tokenIdOf } from './security-keys.ts'
@@ -324,14 +325,14 @@ function decodeReassignments(topic: Readonly<Record<string, unknown>>): Map<numb
 
 export interface PartitionState extends Pick<
   PartitionImage,
-  'leader' | 'leaderEpoch' | 'isr' | 'eligible' | 'passedOver'
+  'leader' | 'leaderEpoch' | 'isr' | 'eligible' | 'passedOver' | 'uncleanElection'
 > {
   /** Only given if it differs from the revision at which this state is written. */
   readonly isrRevision?: number
 }
 
 export function encodePartitionState(
-  { leader, leaderEpoch, isr, isrRevision, eligible, passedOver = [] }: PartitionState,
+  { leader, leaderEpoch, isr, isrRevision, eligible, passedOver = [], uncleanElection }: PartitionState,
   controllerEpoch: number,
 ): string {
   return JSON.stringify({
@@ -343,6 +344,9 @@ export function encodePartitionState(
     ...(isrRevision === undefined ? {} : { isr_revision: isrRevision }),
     ...(eligible === undefined || eligible.size === 0 ? {} : { eligible: Object.fromEntries(eligible) }),
     ...(passedOver.length > 0 && { passed_over: passedOver }),
+    ...(uncleanElection && {
+      unclean_election: { epoch: uncleanElection.epoch, away: Object.fromEntries(uncleanElection.away) },
+    }),
   })
 }
 
@@ -355,14 +359,22 @@ export function decodePartitionState(text: string): PartitionState {
     ...(value['isr_revision'] === undefined
       ? {}
       : { isrRevision: integer(value['isr_revision'], 'isr_revision') }),
-    ...(value['eligible'] === undefined ? {} : { eligible: decodeEligible(value['eligible']) }),
+    ...(value['eligible'] === undefined ? {} : { eligible: decodeRevisions(value['eligible'], 'eligible') }),
     ...(value['passed_over'] !== undefined && { passedOver: brokerIds(value['passed_over'], 'passed_over') }),
+    ...(value['unclean_election'] !== undefined && {
+      uncleanElection: decodeElection(value['unclean_election']),
+    }),
   }
 }
 
-function decodeEligible(value: unknown): ReadonlyMap<number, number> {
-  const entries = Object.entries(object(value, 'eligible'))
-  return new Map(entries.map(([id, revision]) => [Number(id), integer(revision, `eligible ${id}`)]))
+function decodeElection(value: unknown): UncleanElection {
+  const { epoch, away } = object(value, 'unclean_election')
+  return { epoch: integer(epoch, 'epoch'), away: decodeRevisions(away, 'away') }
+}
+
+function decodeRevisions(value: unknown, what: string): ReadonlyMap<number, number> {
+  const entries = Object.entries(object(value, what))
+  return new Map(entries.map(([id, revision]) => [Number(id), integer(revision, `${what} ${id}`)]))
 }
 
 export function encodeController(brokerId: number, timestampMs: number): string {

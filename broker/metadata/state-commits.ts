@@ -15,6 +15,7 @@ import { countNodes } from './nodes.ts'
 import { topicChanges } from './reassignment.ts'
 import { isSameState } from './rewound.ts'
 import { MAX_OPERATIONS, type Change, type Condition } from './store.ts'
+import { uncleanElectionAfter } from './unclean-election.ts'
 
 /** Transactions of one call at the same time. Other callers need the store as well. */
 const IN_FLIGHT = 4
@@ -132,7 +133,8 @@ function withEligible(
     isUnclean: next.eligible === NONE_ELIGIBLE && !isOfLeader,
     isAway: (id) => broker(id) === undefined,
   }).filter((id) => replicas.includes(id))
-  return { eligible, passedOver, ...next }
+  const uncleanElection = uncleanElectionAfter(expected, next, replicas, image.brokers)
+  return { eligible, passedOver, uncleanElection, ...next }
 }
 
 /** A broker came back from a power cut. The other brokers may have lost power too. */

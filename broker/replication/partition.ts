@@ -245,7 +245,22 @@ export class Partition {
     const isAlone = (ids: readonly number[]): boolean => ids.length === 1 && ids[0] === this.#options.brokerId
     this.#isOnlyReplica = isAlone(state.replicas) && isAlone(state.isr) && !hasEligible(state)
     if (state.leader !== this.#options.brokerId) return this.#follow(state)
-    if (isSameEpoch && this.#leadership !== undefined) return this.#stateChanged(this.#leadership, state)
+    if (isSameEpoch && this.#leadership !== undefined) this.#stateChanged(this.#leadership, state)
+    else await this.#beginEpoch(state, before)
+    const { uncleanElection: election } = state
+    if (election?.away.size === 0)
+      await this.#reportUnclean(this.log.endOffsetForEpoch(election.epoch - 1).endOffset)
+  }
+
+  async #reportUnclean(offset: number): Promise<void> {
+    await this.#options.reverted?.add(this.log, { offset, isUnclean: true })
+    this.#logger.error(
+      { offset },
+      'an unclean election may have lost records from this offset on. See docs/runbooks/restore-one-disk.md',
+    )
+  }
+
+  async #beginEpoch(state: PartitionImage, before: PartitionImage | undefined): Promise<void> {
     // Another broker has led in between. So the records that wait here must not be acknowledged in this later
     // epoch. Where only the logs decide who leads, a log with a record of the epoch in between would win over
     // this one (docs/design/nodes-and-recovery.md).
@@ -663,8 +678,10 @@ export class Partition {
     if (wantedOffset < this.log.logEndOffset)
       await this.#options.metadata.logIsCut?.(this.topicId, this.index)
     if (this.#takeOver !== undefined) await this.#takenOver()
-    const isKept = this.#isFollowerIn(leaderEpoch) && !startsOver && this.losesRecordsAt(wantedOffset)
-    if (isKept) await this.#writes.track(this.#keepTail(wantedOffset))
+    if (this.#isFollowerIn(leaderEpoch) && !startsOver && wantedOffset < this.#acknowledgedEnd) {
+      const isKept = this.losesRecordsAt(wantedOffset)
+      await this.#writes.track(isKept ? this.#keepTail(wantedOffset) : this.#reportUnclean(wantedOffset))
+    }
     if (!this.#isFollowerIn(leaderEpoch)) return
     const { logEndOffset, highWatermark } = this.log
     const offset = Math.min(wantedOffset, logEndOffset)

@@ -105,7 +105,7 @@ export class ReplicaManager {
   readonly #failureDetector: FailureDetector
   readonly repairs: BatchRepairs
   readonly incomplete: IncompleteReplicas
-  /** Records that are lost because a disk or the quorum went back. */
+  /** Records that are lost by an unclean election, or because a disk or the quorum went back. */
   readonly reverted: LossReports<RevertedRecords>
   readonly pause = new AcknowledgementPause()
   #unsubscribe: () => void = () => {}

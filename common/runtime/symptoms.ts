@@ -105,10 +105,12 @@ export interface PartitionLoss {
   readonly isCompacted: boolean
 }
 
-/** Records from `offset` on that a partition has lost, because a disk or the quorum went back. */
+/** Records from `offset` on that a partition has lost, by an unclean election, or because a disk or the quorum went back. */
 export interface RevertedRecords extends PartitionLoss {
   readonly offset: number
-  /** This broker had them. Without it, its own disk went back, and nobody knows how many records came later. */
+  /** An unclean election has lost them, if there were any, and no broker has kept them. */
+  readonly isUnclean?: boolean
+  /** This broker has kept them. With neither field, its own disk went back, and nobody knows how many records came later. */
   readonly setAside?: {
     readonly endOffset: number
     readonly files: readonly string[]

@@ -184,3 +184,108 @@ test(
   },
   TIMEOUT_MS,
 )
+
+describe('an unclean election', () => {
+  const ENABLED = { 'unclean.leader.election.enable': 'true' }
+  const LOST = {
+    kind: 'records-lost',
+    about: 'unclean-election',
+    text: 'records may be lost after an unclean election: orders-0 from offset 1 on',
+  }
+
+  /** Broker 1 has the first record. Brokers 2 and 3 have all. Then all are stopped. */
+  async function leaveBehind(later: string[], configs = {}): Promise<void> {
+    await client.createTopic('orders', {
+      assignment: [[3, 2, 1]],
+      configs: { 'min.insync.replicas': '2', ...configs },
+    })
+    await client.waitForIsr('orders', 3)
+    await client.write('orders', 0, ['first'])
+    await cluster.stop(1)
+    for (const value of later) await client.write('orders', 0, [value])
+    await cluster.stop(2)
+    await cluster.stop(3)
+  }
+
+  function emptyDisks(...ids: number[]): void {
+    for (const id of ids) rmSync(cluster.logDir(id), { recursive: true })
+  }
+
+  async function elect(): Promise<void> {
+    const election = `--bootstrap-server ${cluster.address(1)} --election-type unclean --topic orders --partition 0`
+    await obey(`kafka-leader-election ${election}`, cwd)
+  }
+
+  async function reported() {
+    await waitUntil(async () => (await problems()).length > 0, 'the loss is reported')
+    return problems()
+  }
+
+  test(
+    'is reported if both in-sync disks came back empty, until the topic is deleted',
+    async () => {
+      await leaveBehind(['lost'])
+      emptyDisks(2, 3)
+      await cluster.start(...ALL)
+      await elect()
+      expect(await reported()).toMatchObject([LOST])
+      await client.waitForIsr('orders', 3)
+      await cluster.stop(1)
+      await cluster.start(1)
+      expect(await reported()).toMatchObject([LOST])
+      await obey(`kafka-topics --bootstrap-server ${cluster.address(1)} --delete --topic orders`, cwd)
+      await waitUntil(async () => (await problems()).length === 0, 'the finding ends')
+    },
+    TIMEOUT_MS,
+  )
+
+  test.each([
+    ['empty', [2, 3]],
+    ['with their records', []],
+  ])(
+    'by the setting is reported when the in-sync replicas return %s',
+    async (_how, emptied) => {
+      await leaveBehind(['lost'], ENABLED)
+      emptyDisks(...emptied)
+      await cluster.start(1)
+      await waitUntil(async () => (await client.partitions('orders'))[0]?.leader === 1, 'broker 1 leads')
+      await cluster.start(2, 3)
+      expect(await reported()).toMatchObject([LOST])
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'of an only replica with an empty disk is reported',
+    async () => {
+      await client.createTopic('orders', { assignment: [[2]], configs: ENABLED })
+      await client.write('orders', 0, ['lost'])
+      await cluster.stop(2)
+      emptyDisks(2)
+      await cluster.start(2)
+      expect(await reported()).toMatchObject([{ ...LOST, text: LOST.text.replace('offset 1', 'offset 0') }])
+    },
+    TIMEOUT_MS,
+  )
+
+  test.each([
+    ['is undone', ['kept'], 1],
+    ['has lost nothing', [], 1],
+    ['finds an eligible replica', ['kept'], 2],
+  ])(
+    'that %s is not reported, although one disk came back empty',
+    async (_what, later, first) => {
+      await leaveBehind(later)
+      emptyDisks(3)
+      await cluster.start(first)
+      if (first === 1) await elect()
+      await cluster.start(3)
+      await client.waitForIsr('orders', 2)
+      await cluster.start(3 - first)
+      await client.waitForIsr('orders', 3)
+      expect(await client.readAll('orders', 0)).toEqual(['first', ...later])
+      expect(await problems()).toEqual([])
+    },
+    TIMEOUT_MS,
+  )
+})

@@ -10,6 +10,7 @@ import { LOG_DIRECTORIES } from './simulated-broker.ts'
 const TIMEOUT_MS = 120_000
 const OLDER = 'the log directory is an older copy'
 const LOSS = 'records that no other replica has are lost'
+const UNCLEAN = 'an unclean election may have lost'
 const KEY = '/brokers/generations/3'
 const LENIENT = { 'min.insync.replicas': '1' }
 
@@ -356,6 +357,21 @@ describe('an unclean election passes over a leader that was killed just after an
         await scene.serve(await passOver())
         expect(await scene.ends()).toEqual([10, 10, 10])
         expect([scene.said('sets them aside'), scene.states[0]!.passedOver]).toEqual([false, undefined])
+        expect(scene.said(UNCLEAN)).toBe(false)
+      }),
+    TIMEOUT_MS,
+  )
+
+  test(
+    'if it returns with an empty disk, the leader reports the loss',
+    () =>
+      scene.play({}, async () => {
+        const leader = await passOver()
+        await scene.write(1)
+        expect(scene.said(UNCLEAN)).toBe(false)
+        for (const directory of LOG_DIRECTORIES) scene.broker(leader).disk.wipe(directory)
+        await scene.serve(leader)
+        await scene.poll(() => scene.said(UNCLEAN))
       }),
     TIMEOUT_MS,
   )

@@ -154,6 +154,8 @@ test.each([
   ['the eligible replica may have lost records, too', '2~', '-@6 [1] + 2', 'no change'],
   ['the in-sync replica lost records while the eligible one is away', '1~ 3', '-@6 [1] + 2', 'no change'],
   ['both return, and both may have lost records', '1~8 2~9 3', '-@6 [1] + 2', '2@7 [2]'],
+  ['both return with empty disks', '1^ 2~d0 3', '-@6 [1] + 2', 'no change'],
+  ['one disk is empty, and the eligible replica has lost power', '1^ 2~9 3', '-@6 [1] + 2', '2@7 [2]'],
   ['the power of all was lost, and one disk has more', '1~3 2~9 3~7', '-@6 [1 2 3]', '2@7 [2]'],
   ['the power of all was lost, and two disks have the same', '1~3 2~9 3~9', '-@6 [1 2 3]', '2@7 [2]'],
   ['the power of all was lost, and one log end is still to come', '1~3 2~+ 3~7', '-@6 [1 2 3]', 'no change'],
