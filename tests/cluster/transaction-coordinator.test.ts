@@ -2,10 +2,12 @@
  * Three real brokers. The transaction coordinator is killed at each step of a transaction. The transaction is
  * whole or absent, and its producer continues.
  */
+import { connect } from 'node:net'
 import { Kafka, logLevel } from 'kafkajs'
 
 import { AddPartitionsToTxn } from '../../common/protocol/apis/add-partitions-to-txn.ts'
 import { AlterPartitionReassignments } from '../../common/protocol/apis/alter-partition-reassignments.ts'
+import { ApiVersions } from '../../common/protocol/apis/api-versions.ts'
 import { ElectLeaders } from '../../common/protocol/apis/elect-leaders.ts'
 import { EndTxn } from '../../common/protocol/apis/end-txn.ts'
 import { DescribeTransactions } from '../../common/protocol/apis/describe-transactions.ts'
@@ -194,15 +196,17 @@ describe('before transaction version 2, the coordinator moves away and back', ()
     return (await described()).transactionState
   }
 
-  test(
-    'a delayed commit does not end the next transaction, and a repeated one does',
-    async () => {
-      const transactionalId = 'delayed'
+  test.each([3, 1])(
+    'a delayed commit of version %i does not end the next transaction, and a repeated one does',
+    async (version) => {
+      const transactionalId = `delayed-${version}`
       const producer = new TransactionalProducer(used.client, transactionalId)
       await producer.init()
       const { producerId, producerEpoch } = producer.identity
       await coordinateAt(1, transactionalId)
       const old = await TestClient.connect(used.cluster.address(1))
+      // Java before 2.4 begins like this: without its name, and with a correlation id above 0.
+      await old.request(ApiVersions, 2, {})
       await coordinateAt(2, transactionalId)
       await used.client.send(used.cluster.address(2), AddPartitionsToTxn, 3, {
         v3AndBelowTransactionalId: transactionalId,
@@ -212,7 +216,7 @@ describe('before transaction version 2, the coordinator moves away and back', ()
       })
       await coordinateAt(1, transactionalId)
       const request = { transactionalId, producerId, producerEpoch, committed: true }
-      const end = async () => errorName((await old.request(EndTxn, 3, request)).errorCode)
+      const end = async () => errorName((await old.request(EndTxn, version, request)).errorCode)
       expect(await end()).toBe('CONCURRENT_TRANSACTIONS')
       expect(await coordinateAt(1, transactionalId)).toBe('Ongoing')
       expect(await end()).toBe('NONE')
@@ -221,24 +225,38 @@ describe('before transaction version 2, the coordinator moves away and back', ()
     TIMEOUT_MS,
   )
 
-  test(
-    'kafkajs, which repeats no commit, succeeds',
-    async () => {
-      const transactionalId = 'kafkajs'
-      await used.client.createTopic('moved', { assignment: [[1, 2, 3]] })
-      await used.client.waitForIsr('moved', 3)
-      const kafka = new Kafka({ brokers: [...used.cluster.bootstrap], logLevel: logLevel.NOTHING })
+  test.each([
+    ['another broker', 2, false],
+    ['the coordinator', 1, false],
+    ['the coordinator, at the second attempt', 1, true],
+  ])(
+    'kafkajs, which repeats no commit, succeeds if it has started at %s',
+    async (_where, seed, isCut) => {
+      const transactionalId = `kafkajs-${seed}-${isCut}`
+      const topic = transactionalId
+      await used.client.createTopic(topic, { assignment: [[1, 2, 3]] })
+      await used.client.waitForIsr(topic, 3)
+      let cuts = Number(isCut)
+      const kafka = new Kafka({
+        brokers: [used.cluster.address(seed)],
+        logLevel: logLevel.NOTHING,
+        socketFactory: ({ host, port, onConnect }) => {
+          const socket = connect({ host, port }, onConnect)
+          if (cuts-- > 0) socket.write = () => socket.emit('end')
+          return socket
+        },
+      })
       const producer = kafka.producer({ transactionalId })
       await producer.connect()
       try {
         const open = await producer.transaction()
-        await open.send({ topic: 'moved', messages: [{ value: 'moved' }] })
+        await open.send({ topic, messages: [{ value: 'moved' }] })
         for (const id of [1, 2, 1]) await coordinateAt(id, transactionalId)
         await expect(open.commit()).resolves.toBeUndefined()
       } finally {
         await producer.disconnect()
       }
-      await untilCommitted('moved', ['moved'])
+      await untilCommitted(topic, ['moved'])
     },
     TIMEOUT_MS,
   )

@@ -19,6 +19,6 @@ export function originOf({ session, receivedMs, clock, apiVersion }: RequestCont
     openedMs: session.openedMs,
     receivedMs: receivedMs?.() ?? clock.monotonicMs(),
     // That is kafkajs. After a failed EndTxn, its producer takes no further transaction.
-    neverRepeats: apiVersion === 1 && session.library === '',
+    neverRepeats: apiVersion === 1 && session.library === '' && session.signs.mayBeKafkajs,
   }
 }
