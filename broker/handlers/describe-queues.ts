@@ -28,9 +28,9 @@ const TIMEOUT_MS = 2000
 
 export const describeQueues: Handler<typeof DescribeQueues> = async ({ groupIds, withOffsets }, context) => {
   const queues = await answerEach(context, groupIds, (groupId) =>
-    describe(groupId, context).catch((error: unknown) =>
-      failed(toKafkaError(error, context.logger, { group: groupId })),
-    ),
+    context.budget
+      .whileBuilding((budget) => describe(groupId, { ...context, budget }))
+      .catch((error: unknown) => failed(toKafkaError(error, context.logger, { group: groupId }))),
   )
   const asked = new Map(
     groupIds.flatMap((id, index) => (queues[index]!.errorCode ? [] : [[id, queues[index]!]])),
@@ -45,12 +45,8 @@ export const describeQueues: Handler<typeof DescribeQueues> = async ({ groupIds,
     ),
   )
   const letters = Map.groupBy(await lettersAt(places, withOffsets, context), ({ groupId }) => groupId)
-  return {
-    queues: await answerEach(context, queues.entries(), ([index, queue]) => ({
-      ...queue,
-      letters: letters.get(groupIds[index]!) ?? [],
-    })),
-  }
+  const lettersOfEach = await answerEach(context, groupIds, (groupId) => letters.get(groupId) ?? [])
+  return { queues: queues.map((queue, index) => ({ ...queue, letters: lettersOfEach[index]! })) }
 }
 
 async function describe(groupId: string, context: RequestContext): Promise<Described> {

@@ -30,9 +30,11 @@ export const describeShareGroupOffsets: Handler<typeof DescribeShareGroupOffsets
 ) => ({
   throttleTimeMs: 0,
   groups: await answerEach(context, request.groups, (asked) =>
-    describe(asked, context).catch((error: unknown) =>
-      failed(asked, toKafkaError(error, context.logger, { group: asked.groupId })),
-    ),
+    context.budget
+      .whileBuilding((budget) => describe(asked, { ...context, budget }))
+      .catch((error: unknown) =>
+        failed(asked, toKafkaError(error, context.logger, { group: asked.groupId })),
+      ),
   ),
 })
 

@@ -43,6 +43,16 @@ export class RequestBudget {
     )
   }
 
+  /** Counts a part of an answer only while `build` makes it. That is for a part that is weighed again with the whole answer. */
+  async whileBuilding<T>(build: (budget: RequestBudget) => Promise<T>): Promise<T> {
+    const part = new RequestBudget(this.#assuredBytes === Infinity)
+    try {
+      return await build(part)
+    } finally {
+      part.release()
+    }
+  }
+
   /** Passes the steps on, and takes the memory that each has added to `usedBytes`. */
   *during<T>(steps: Steps<T>, usedBytes: () => number): Steps<T> {
     let takenBytes = 0
