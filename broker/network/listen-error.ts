@@ -6,7 +6,8 @@ export class ListenError extends Error {
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-  EADDRINUSE: 'the port is taken by another process',
+  EADDRINUSE:
+    'the port is taken by another process, or for up to a minute by a closed connection in TIME-WAIT',
   EADDRNOTAVAIL: 'this machine has no such address; an external address belongs in advertised.listeners',
   ENOTFOUND: 'the host name cannot be resolved',
   EACCES: 'a port below 1024 needs a privilege that this process does not have',

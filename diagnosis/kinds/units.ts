@@ -72,7 +72,7 @@ export const UNITS_KINDS = {
   },
   'port-taken': {
     severity: 'critical',
-    cause: 'another process listens on a port that the service needs.',
+    cause: 'another process listens on a port that the service needs, or a closed connection still holds it.',
     why: 'the service cannot start.',
     fix: (on, { id, host }, problem = '') => {
       const named = /cannot listen on \S+:(\d+)/.exec(problem)?.[1]
@@ -85,7 +85,7 @@ export const UNITS_KINDS = {
       ]
       const ports = named === undefined || usual.includes(Number(named)) ? usual : [named]
       const filter = ports.map((port) => `sport = :${port}`).join(' or ')
-      return fix`[[${on} 'sudo ss -ltnp "( ${filter} )"']]; stop the other program, then: [[${PROVISION} start --node ${id}]]`
+      return fix`[[${on} 'sudo ss -ltnp "( ${filter} )"']]; stop the other program, or wait a minute if there is none, then: [[${PROVISION} start --node ${id}]]`
     },
     stopsService: true,
     foundBy: 'host',

@@ -60,7 +60,7 @@ describe('a broker that cannot start says why in one line', () => {
     const stderr = await failedStart({ port })
     server.close()
     expect(stderr).toBe(
-      `broker cannot start: listeners: cannot listen on PLAINTEXT://127.0.0.1:${port}: the port is taken by another process (EADDRINUSE)\n`,
+      `broker cannot start: listeners: cannot listen on PLAINTEXT://127.0.0.1:${port}: the port is taken by another process, or for up to a minute by a closed connection in TIME-WAIT (EADDRINUSE)\n`,
     )
   })
 

@@ -56,7 +56,7 @@ describe('a listener', () => {
     await first.open()
     const second = listenerOn(`PLAINTEXT://127.0.0.1:${first.port}`)
     await expect(second.open()).rejects.toThrow(
-      `listeners: cannot listen on PLAINTEXT://127.0.0.1:${first.port}: the port is taken by another process (EADDRINUSE)`,
+      `listeners: cannot listen on PLAINTEXT://127.0.0.1:${first.port}: the port is taken by another process, or for up to a minute by a closed connection in TIME-WAIT (EADDRINUSE)`,
     )
     first.close()
   })

@@ -35,7 +35,7 @@ describe('the metrics listener', () => {
     const port = Number(new URL(listener.url).port)
     const second = new MetricsListener({ host: '127.0.0.1', port }, metrics, silentLogger)
     await expect(second.open()).rejects.toThrow(
-      `metrics.listener: cannot listen on 127.0.0.1:${port}: the port is taken by another process (EADDRINUSE)`,
+      `metrics.listener: cannot listen on 127.0.0.1:${port}: the port is taken by another process, or for up to a minute by a closed connection in TIME-WAIT (EADDRINUSE)`,
     )
   })
 })
