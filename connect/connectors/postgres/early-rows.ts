@@ -17,13 +17,14 @@ import { type Session, TICK_MS } from './session.ts'
 import { type Context, ON_DRIFT } from './settings.ts'
 import { type TableStates, UNTIL_SNAPSHOT } from './table-states.ts'
 import type { Table } from './table.ts'
-import { type Commit, entriesOf, type Entry, NEEDS, type TableEntry } from './test-decoding.ts'
+import { type Commit, entriesOf, type Entry, type TableEntry } from './test-decoding.ts'
 import type { UnsentValues } from './unsent-values.ts'
 
 const BATCH_CHANGES = 100
 /** Only its last line says when a transaction has committed. The task keeps so much text until then, or else knows it from the first reading. */
 const MAX_WAITING_CHARS = 2 ** 20
 const RETRY_MS = 10_000
+const NEEDS = 'Postgres needs its plugin test_decoding, one free slot and one free WAL sender.'
 
 interface Parts {
   readonly session: Session

@@ -9,13 +9,23 @@ import type { Session } from './session.ts'
 import type { Context } from './settings.ts'
 import type { TableStates } from './table-states.ts'
 import type { TableWatch } from './table-watch.ts'
-import { entriesOf, NEEDS, tableNameOf } from './test-decoding.ts'
+import { lastChangesOf } from './test-decoding.ts'
 
 /** By default that is a minute. Postgres takes up to 10 s to count a change of its catalog. */
 const LOOKS_FOR_A_CHECK = 6
+/** A reading ends this long after the stream has passed it, so that the WAL of a very busy server cannot pile up. */
+const PATIENCE_MS = 60_000
 /** It rises when a table or a schema is renamed, or a table is dropped. */
 const REMOVALS = `SELECT sum(n_tup_upd + n_tup_del)::text AS removals FROM pg_stat_sys_tables WHERE relname IN ('pg_type', 'pg_namespace')`
 const VIEWS = `SELECT schemaname || '.' || matviewname AS name FROM pg_matviews`
+
+interface Reading {
+  readonly end: number
+  /** Maps each captured name in the WAL to the place of its last change. */
+  readonly changed: Map<string, number>
+  isDone: boolean
+  deadlineMs: number
+}
 
 export class GoneTables {
   readonly #session: Session
@@ -24,8 +34,7 @@ export class GoneTables {
   readonly #watch: TableWatch
   #dueMs = 0
   #check: { readonly lsn: number; readonly removals: string } | undefined
-  /** Once it has ended, `changed` maps each captured name in the WAL to the place of its last change. */
-  #reading: { readonly end: number; changed?: ReadonlyMap<string, number> } | undefined
+  #reading: Reading | undefined
 
   constructor(context: Context, parts: { session: Session; states: TableStates; watch: TableWatch }) {
     this.#context = context
@@ -38,7 +47,7 @@ export class GoneTables {
   async release(held: number, boundary: number): Promise<number> {
     const { coveredLsn: end, hasEachListedName } = this.#watch
     if (end === undefined || this.#session.isInSnapshot) return held
-    if (this.#reading) return (await this.#report(boundary)) ?? held
+    if (this.#reading) return (await this.#report(this.#reading, boundary)) ?? held
     if (hasEachListedName) return end
     if (performance.now() < this.#dueMs) return held
     this.#dueMs = performance.now() + LOOKS_FOR_A_CHECK * this.#context.settings['table.poll.interval.ms']
@@ -46,36 +55,33 @@ export class GoneTables {
     const former = this.#check
     this.#check = { lsn: end, removals }
     if (former?.removals === removals) return Math.max(held, former.lsn)
-    this.#reading = { end }
-    void this.#changedNames(held, end).then((changed) => (this.#reading = { end, changed }))
+    this.#reading = { end, changed: new Map(), isDone: false, deadlineMs: Infinity }
+    void this.#read(held, this.#reading)
     return held
   }
 
-  async #changedNames(start: number, end: number): Promise<Map<string, number>> {
+  async #read(start: number, reading: Reading): Promise<void> {
     const { settings, signal, log } = this.#context
-    const changed = new Map<string, number>()
     try {
-      for await (const entry of entriesOf(this.#context, start, end))
-        if (entry.kind === 'ROW' && entry.lsn < end) changed.set(entry.names[0]!, entry.lsn)
+      for await (const changes of lastChangesOf(this.#context, start, reading.end)) {
+        for (const change of changes)
+          if (isCaptured(settings, change)) reading.changed.set(fullName(change), change.lsn)
+        if (performance.now() > reading.deadlineMs) throw new Error('reading the WAL takes too long')
+      }
     } catch (error) {
       if (!signal.aborted)
         log.warn(
-          `The task cannot look for tables that were dropped or renamed before it had seen them: ${(error as Error).message}. ${NEEDS}`,
+          `The task cannot look for tables that were dropped or renamed before it had seen them: ${(error as Error).message}. Postgres needs its plugin test_decoding and one free slot. If table.include.list only names existing tables, the task need not look.`,
         )
     }
-    return new Map(
-      changed
-        .entries()
-        .map(([quoted, lsn]) => [tableNameOf(quoted), lsn] as const)
-        .filter(([table]) => isCaptured(settings, table))
-        .map(([table, lsn]) => [fullName(table), lsn]),
-    )
+    reading.isDone = true
   }
 
   /** Returns the end of the reading once it is done with. */
-  async #report(boundary: number): Promise<number | undefined> {
-    const { end, changed } = this.#reading!
-    if (!changed) return undefined
+  async #report(reading: Reading, boundary: number): Promise<number | undefined> {
+    const { end, changed, isDone, deadlineMs } = reading
+    if (boundary >= end) reading.deadlineMs = Math.min(deadlineMs, performance.now() + PATIENCE_MS)
+    if (!isDone) return undefined
     const unseen = new Set(
       changed.keys().filter((table) => {
         const state = this.#states.get(table)

@@ -48,7 +48,6 @@ export interface DecodedChange {
   readonly after: ReadonlyMap<string, Cell> | undefined
 }
 
-export const NEEDS = 'Postgres needs its plugin test_decoding, one free slot and one free WAL sender.'
 const QUOTED = '"(?:[^"]|"")*"'
 const CELL_HEAD = new RegExp(
   ` (?:(old-key:)|(new-tuple:)|(${QUOTED}|\\w+)\\[((?:${QUOTED}|[^"])+?)\\]:(B?')?)`,
@@ -56,13 +55,35 @@ const CELL_HEAD = new RegExp(
 )
 const TABLE = new RegExp(`(?:${QUOTED}|[^":, ])+`, 'g')
 const TABLES = new RegExp(`^table ((?:${QUOTED}|[^":])+): `)
-const NAME = new RegExp(`${QUOTED}|[^".]+`, 'g')
 const WORDS: ReadonlyMap<string, Cell['text']> = new Map([
   ['null', null],
   ['unchanged-toast-datum', undefined],
   ['true', 't'],
   ['false', 'f'],
 ])
+
+/** Postgres keeps the text of a query's changes in a temporary file. */
+const QUERY_WAL_BYTES = 128 * 2 ** 20
+const LAST_CHANGES = `
+  SELECT (parse_ident(name))[1] AS schema, (parse_ident(name))[2] AS name, (max(lsn - '0/0'))::float8 AS lsn
+  FROM (SELECT substring(left(data, 300) FROM '^table ((?:"[^"]*"|[^":])+): [IUD]') AS name, lsn
+    FROM pg_logical_slot_get_changes($1, $2, NULL) WHERE data LIKE 'table %') changes
+  WHERE name IS NOT NULL GROUP BY changes.name`
+const ADVANCE = `SELECT pg_replication_slot_advance(slot_name, greatest(confirmed_flush_lsn, $2)) FROM pg_replication_slots WHERE slot_name = $1`
+
+/** Yields the tables that have changed in each piece of the WAL, with their last change there. No row leaves the server. */
+export async function* lastChangesOf(
+  context: Context,
+  start: number,
+  end: number,
+): AsyncGenerator<(TableName & { readonly lsn: number })[]> {
+  // The stream does not wait for it.
+  using session = await Session.open({ ...context, waitsFor: () => new DisposableStack() }, 'sql')
+  const copy = await copySlot(session, context)
+  await session.query(ADVANCE, [copy, lsnText(start)])
+  for (let lsn = start; lsn < end; lsn += QUERY_WAL_BYTES)
+    yield await session.query(LAST_CHANGES, [copy, lsnText(Math.min(lsn + QUERY_WAL_BYTES, end))])
+}
 
 /** Yields the transactions that commit from `start` on, at least up to `end`. */
 export async function* entriesOf(context: Context, start: number, end: number): AsyncGenerator<Entry> {
@@ -85,13 +106,18 @@ export async function* entriesOf(context: Context, start: number, end: number): 
   }
 }
 
-/** They come from a temporary copy of the slot, which ends with its connection. */
-async function* linesOf(context: Context, start: number, end: number): AsyncGenerator<Line> {
-  using session = await Session.open(context, 'replication')
+/** The copy ends with the session. Returns its name. */
+async function copySlot(session: Session, { settings }: Context): Promise<string> {
   const copy = `brokerkit_early_${randomBytes(8).toString('hex')}`
   await session.query(
-    `SELECT pg_copy_logical_replication_slot('${context.settings['slot.name']}', '${copy}', true, 'test_decoding')`,
+    `SELECT pg_copy_logical_replication_slot('${settings['slot.name']}', '${copy}', true, 'test_decoding')`,
   )
+  return copy
+}
+
+async function* linesOf(context: Context, start: number, end: number): AsyncGenerator<Line> {
+  using session = await Session.open(context, 'replication')
+  const copy = await copySlot(session, context)
   const reports = setInterval(() => session.send(statusMessage(0, 0, !session.isPaused)), TICK_MS)
   try {
     const sql = `START_REPLICATION SLOT ${copy} LOGICAL ${lsnText(start)} ("include-timestamp" 'on')`
@@ -132,23 +158,13 @@ export function changeOf(text: string): DecodedChange | undefined {
     if (isOld ?? isNew) continue
     const end = quote ? closingQuote(text, at) : text.indexOf(' ', at)
     const word = text.slice(at, end < 0 ? undefined : end)
-    cells.set(unquoted(name), {
+    cells.set(name.replace(/^"(.*)"$/s, '$1').replaceAll('""', '"'), {
       type,
       text: quote ? word.replaceAll("''", "'") : WORDS.has(word) ? WORDS.get(word) : word,
     })
     at += word.length + (quote ? 1 : 0)
   }
   return kind === 'DELETE' ? { kind, before: cells, after: undefined } : { kind, before, after: cells }
-}
-
-/** Takes one of an entry's names. */
-export function tableNameOf(quoted: string): TableName {
-  const [schema = '', name = ''] = quoted.match(NAME)!.map(unquoted)
-  return { schema, name }
-}
-
-function unquoted(name: string): string {
-  return name.replace(/^"(.*)"$/s, '$1').replaceAll('""', '"')
 }
 
 /** A pattern would overflow the stack with a large value. */
