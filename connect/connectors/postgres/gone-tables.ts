@@ -14,7 +14,7 @@ import { lastChangesOf } from './test-decoding.ts'
 /** By default that is a minute. Postgres takes up to 10 s to count a change of its catalog. */
 const LOOKS_FOR_A_CHECK = 6
 /** A reading ends this long after the stream has passed it, so that the WAL of a very busy server cannot pile up. */
-const PATIENCE_MS = 60_000
+const PATIENCE_MS = 600_000
 /** It rises when a table or a schema is renamed, or a table is dropped. */
 const REMOVALS = `SELECT sum(n_tup_upd + n_tup_del)::text AS removals FROM pg_stat_sys_tables WHERE relname IN ('pg_type', 'pg_namespace')`
 const VIEWS = `SELECT schemaname || '.' || matviewname AS name FROM pg_matviews`

@@ -64,11 +64,13 @@ const WORDS: ReadonlyMap<string, Cell['text']> = new Map([
 
 /** Postgres keeps the text of a query's changes in a temporary file. */
 const QUERY_WAL_BYTES = 128 * 2 ** 20
+/** A pattern for each change would double the time. So it groups them first, by their text before the first value. */
 const LAST_CHANGES = `
-  SELECT (parse_ident(name))[1] AS schema, (parse_ident(name))[2] AS name, (max(lsn - '0/0'))::float8 AS lsn
-  FROM (SELECT substring(left(data, 300) FROM '^table ((?:"[^"]*"|[^":])+): [IUD]') AS name, lsn
-    FROM pg_logical_slot_get_changes($1, $2, NULL) WHERE data LIKE 'table %') changes
-  WHERE name IS NOT NULL GROUP BY changes.name`
+  SELECT parts[1] AS schema, parts[2] AS name, max(lsn)::float8 AS lsn
+  FROM (SELECT split_part(left(data, 500), ']:', 1) AS head, max(lsn - '0/0') AS lsn
+    FROM pg_logical_slot_get_changes($1, $2, NULL) WHERE data LIKE 'table %' GROUP BY 1) heads,
+    parse_ident(substring(head FROM '^table ((?:"[^"]*"|[^":])+): [IUD]')) parts
+  WHERE parts IS NOT NULL GROUP BY parts`
 const ADVANCE = `SELECT pg_replication_slot_advance(slot_name, greatest(confirmed_flush_lsn, $2)) FROM pg_replication_slots WHERE slot_name = $1`
 
 /** Yields the tables that have changed in each piece of the WAL, with their last change there. No row leaves the server. */
