@@ -1,4 +1,5 @@
 /** Java's date patterns, such as `yyyy-MM-dd'T'HH:mm:ss.SSSXXX`, with English names and the Gregorian calendar for all years. */
+import { Inexact } from './inexact.ts'
 import { DAY_MS } from './values.ts'
 
 export interface DatePattern {
@@ -6,7 +7,7 @@ export interface DatePattern {
   readonly fractionDigits: number
   /** `nanos` are those within the millisecond. */
   format(ms: number, nanos?: number): string
-  /** Returns undefined if the text does not fit. A text without an offset is UTC. As in Java, more text may follow the date. */
+  /** Returns undefined if the text does not fit. A text without an offset is UTC. As in Java, more text may follow the date, but it throws for an offset there. */
   parse(text: string): readonly [ms: number, nanos: number] | undefined
 }
 
@@ -26,6 +27,7 @@ const MONTHS = 'January February March April May June July August September Octo
 const DAYS = 'Monday Tuesday Wednesday Thursday Friday Saturday Sunday'.split(' ')
 const HOUR_MS = 3_600_000
 const FRACTION = '.'
+const OTHER_ZONE = /^[\d:.,]* ?[+-](?!00(:?00)?$)\d\d(:?\d\d)?$/
 
 /** The UTC fields of the date hold the local time. */
 const NUMBERS: Readonly<Record<string, (date: Date, isIso: boolean) => number>> = {
@@ -84,6 +86,7 @@ export function datePattern(
     width && pieces[at + 1]?.width ? `(\\d{${width}})` : `(${source})`,
   )
   const expression = new RegExp(`^${sources.join('')}`, 'i')
+  const lacksZone = /^[^zZX]*[HhkK][^zZX]*$/.test(tokens.filter((token) => token[0] !== "'").join(''))
   return {
     fractionDigits: pieces.find(({ letter }) => letter === FRACTION)?.width ?? 0,
     format(ms, nanos = 0) {
@@ -95,6 +98,10 @@ export function datePattern(
     parse(text) {
       const match = expression.exec(text)
       if (match === null) return undefined
+      if (lacksZone && OTHER_ZONE.test(text.slice(match[0].length)))
+        throw new Inexact(
+          `The string has an offset from UTC, which the format ${pattern} leaves out. End the format with XXX to apply it. To ignore it, put it there in single quotes.`,
+        )
       const read = Object.fromEntries(pieces.map((piece, at) => [piece.letter, piece.read(match[at + 1]!)]))
       const [ms, nanos] = [timeOf(read), read[FRACTION] ?? 0]
       return ms === undefined ? undefined : [ms + Math.floor(nanos / 1e6), nanos % 1e6]

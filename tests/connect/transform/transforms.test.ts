@@ -152,6 +152,15 @@ describe('a value keeps its digits, unless the settings ask for fewer', () => {
     expect(time(target, settings, value)).toEqual(result)
   })
 
+  test('TimestampConverter drops no offset from UTC, unless the format says so', () => {
+    const [format, text] = ['yyyy-MM-dd HH:mm', '1970-01-01 06:00+05:30']
+    expect(() => time('unix', { format }, text)).toThrow('End the format with XXX')
+    expect(time('unix', { format: `${format}XXX` }, text)).toBe(1_800_000)
+    expect(time('unix', { format: `${format}'+05:30'` }, text)).toBe(21_600_000)
+    expect(time('unix', { format }, '1970-01-01 06:00+00:00')).toBe(21_600_000)
+    expect(time('unix', { format: 'yyyy-MM' }, '1970-01-02')).toBe(0)
+  })
+
   test.each<[string, Properties, Value, Value]>([
     ['Timestamp', inMicros, US, DATE],
     ['Timestamp', { format: MICROS }, TEXT, DATE],
