@@ -135,7 +135,7 @@ await describeWith(postgres, 'a captured row', (programs) => {
     ['ProtobufConverter', protobuf],
     ['JsonSchemaConverter', jsonSchema],
   ])(
-    'passes the registry after a new scale, a new unit of time and a dropped column, with %s',
+    'passes the registry after a new scale, a new unit of time, a dropped column and NOT NULL, with %s',
     async (converter, serdeOf) => {
       const { url } = scene.keep(await startTestRegistry(scene.bootstrap))
       const { rest } = await scene.worker('standalone', {
@@ -163,6 +163,9 @@ await describeWith(postgres, 'a captured row', (programs) => {
         await waitUntil(async () => (await rowOf(at + 1)) !== undefined, `capture passes ${change}`, 60_000)
       }
       expect(await rowOf(3)).toEqual({ id: 3, note: 'n', price: '1.2345', at: DAY })
+      await server.query(`ALTER TABLE ${name} ADD n int; UPDATE ${name} SET n = 7, note = 'n';
+        ALTER TABLE ${name} ALTER n SET NOT NULL, ALTER note SET NOT NULL; INSERT INTO ${name} (id, note, n) VALUES (4, 'n', 8)`)
+      await waitUntil(async () => (await rowOf(4))?.['n'] === 8, 'capture passes SET NOT NULL', 60_000)
     },
     120_000,
   )

@@ -32,7 +32,6 @@ const WEEK_MS = '604800000'
 /** A step that makes stored results wrong, and the stops that it justifies. */
 const CAUSES = [
   [/^TRUNCATE/m, /was truncated|was emptied/],
-  [/^ALTER .* id TYPE bigint/m, /another key|was emptied/],
   [/^version: (with a filter|without sums|with filters)/m, /topology has changed/],
   [/^somebody sets a retention/m, /has lost|was emptied/],
 ] as const

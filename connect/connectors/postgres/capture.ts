@@ -1,7 +1,7 @@
 /** Starts the task: it sets up the publication and the slot, and decides which tables need a snapshot. */
 import type { Flat } from '../../plugin/data.ts'
 import { withAdvice } from './advice.ts'
-import { capturedTables, Catalog, withoutDoubles } from './catalog.ts'
+import { capturedTables, Catalog, type ListedTable, withoutDoubles } from './catalog.ts'
 import { Drift } from './drift.ts'
 import { Events } from './events.ts'
 import { fullName, topicOf } from './names.ts'
@@ -98,13 +98,13 @@ async function* snapshotAndChanges(
   if (!stored) watch.adoptPublished(look)
   if (!stored && settings[ON_DRIFT] === 'repair') await warnOfEarlierCapture(context, look, drift)
   const isResumed = stored && isInSnapshot(stored) && states.areKnown && !start.hasGap
-  // No change would follow the rows of an unpublished table.
-  const readsUnpublished =
-    settings[ON_DRIFT] === 'reread' ? watch.minds(look) : settings[ON_DRIFT] !== 'repair'
+  // No change would follow the rows of an unpublished table. Without a key, the snapshot after its publication would double them.
+  const readsUnpublished = ({ hasKey }: ListedTable): boolean =>
+    settings[ON_DRIFT] === 'reread' ? hasKey && watch.minds(look) : settings[ON_DRIFT] !== 'repair'
   if (start.snapshot && !isResumed)
     for (const listed of look.shapes.keys()) {
       const table = fullName(listed)
-      if (!listed.published && !readsUnpublished) continue
+      if (!listed.published && !readsUnpublished(listed)) continue
       if (!start.hasGap && !isInSnapshots(settings, table)) continue
       if (start.hasGap || !states.get(table)) watch.adopt(listed, look)
       if (start.hasGap) drift.stale(table, 'may have had changes that the slot has lost', look.lsn)

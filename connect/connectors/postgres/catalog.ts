@@ -59,11 +59,16 @@ export interface Column {
   /** As SQL. */
   readonly default: string | null
   readonly older?: ColumnShape['older']
+  readonly staysOptional?: ColumnShape['staysOptional']
   readonly formerNames?: readonly string[]
   /** What keys have instead. */
-  readonly inKey?: Pick<Column, 'default' | 'isRequired' | 'type'> | undefined
+  readonly inKey?: InKey | undefined
+  /** What keys had before the integer was widened, the narrowest first. */
+  readonly narrower?: readonly InKey[]
   readonly hiding?: Hiding
 }
+
+export type InKey = Pick<Column, 'default' | 'isRequired' | 'type'>
 
 export interface Description extends TableName {
   readonly columns: readonly Column[]

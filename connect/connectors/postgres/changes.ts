@@ -114,7 +114,7 @@ export class Changes {
         const header = (name: string, value = key): Header => ({
           key: `__debezium.${name}`,
           value,
-          schema: table.keySchema,
+          schema: table.keySchemas.of(value),
         })
         const deletes = this.#withTombstone(
           events.change(table, moment, { op: 'd', key: oldKey, before, after: null }, header('newkey')),

@@ -41,7 +41,8 @@ export function fieldOf(
   }
   const placeholder = readsUnsent(settings) ? undefined : form.unavailable
   const usual = defaultOf(column, form)
-  const absent = column.isRequired ? (usual ?? form.zero) : null
+  const isRequired = column.isRequired && !(use === 'value' && column.staysOptional)
+  const absent = isRequired ? (usual ?? form.zero) : null
 
   const read = (text: Row[number]): Value => {
     if (text === null) return absent
@@ -62,17 +63,17 @@ export function fieldOf(
   }
   const name = adjusted(column.name, settings['field.name.adjustment.mode'])
   // With Kafka's defaults, converters and transforms replace a null with the default of its schema.
-  const keepsNull = settings[ON_DRIFT] === 'repair' && !column.isRequired
+  const keepsNull = settings[ON_DRIFT] === 'repair' && !isRequired
   const older = olderValueOf(column, form)
   // A registry refuses a new required field without a default. Migrations often drop the default once it has filled the rows.
   // The schema of a key must not change, and a transform may make a key of any field.
   const isFilled =
-    column.isRequired && use === 'value' && !properties['transforms'] && (column.hiding?.rule ?? -1) < 0
+    isRequired && use === 'value' && !properties['transforms'] && (column.hiding?.rule ?? -1) < 0
   return {
     name,
     schema: {
       ...form.schema,
-      optional: !column.isRequired,
+      optional: !isRequired,
       default: keepsNull ? undefined : (usual ?? (isFilled ? (older ?? undefined) : undefined)),
     },
     column,

@@ -18,7 +18,12 @@ export function withPast(table: Description, shape: Shape, today: readonly Numbe
     const number = [...known, ...today].findLast(({ name }) => name === column.name)?.number
     const names = known.filter((one) => one.number === number && one.name !== column.name)
     const seen = shape.columns.find((one) => one.number === number)
-    return { ...column, older: seen ? seen.older : false, formerNames: names.map(({ name }) => name) }
+    return {
+      ...column,
+      older: seen ? seen.older : false,
+      staysOptional: seen?.staysOptional,
+      formerNames: names.map(({ name }) => name),
+    }
   })
   const dropped = known.filter(({ number }) => !today.some((one) => one.number === number))
   return { ...table, columns, dropped: dropped.map(({ name }) => name) }

@@ -8,6 +8,7 @@ const MAX_NAMED_TABLES = 10
 /** Between the reasons why a table is stale. */
 export const AND = ', and '
 export const WAS_TRUNCATED = 'was truncated'
+export const OTHER_KEY = 'has another key now'
 /** Capture that went on would write a row's later changes to another partition, and a sink could apply them first. */
 export const MORE_PARTITIONS = 'has a topic that got more partitions, which moves its keys'
 /** Each dropped partition adds a reason, and a long text would lose its advice. */
@@ -39,6 +40,11 @@ export class Drift {
     return this.#hasKey(table) && isInSnapshots(this.#context.settings, table)
   }
 
+  /** Whether another snapshot would add the table's rows to its copies, instead of replacing them. */
+  wouldDouble(table: string): boolean {
+    return this.#mode === 'reread' && !this.#hasKey(table) && isInSnapshots(this.#context.settings, table)
+  }
+
   #hasKey(table: string): boolean {
     return Boolean((JSON.parse(this.#states.get(table)?.shape || '{}') as Partial<Shape>).key)
   }
@@ -46,7 +52,10 @@ export class Drift {
   /** A copy lacks values or rows. `why` follows the name of the table. */
   lacks(table: string, why: string, lsn: number): void {
     const { read, filter } = this.#note(table, why, lsn)
-    if (this.rereads(table) || (read && !filter)) this.#states.repeatReading(table)
+    if (this.wouldDouble(table)) {
+      // A snapshot that is under way notices by itself if its sent rows have changed.
+      if (!read || filter) this.doubt(table, why, lsn)
+    } else if (this.rereads(table) || (read && !filter)) this.#states.repeatReading(table)
     else if (this.#mode !== 'ignore') this.#states.update(table, { lacks: why })
   }
 
@@ -128,7 +137,24 @@ export class Drift {
     const named = areMany ? ['*'] : tables
     if (why === MORE_PARTITIONS && this.#mode === 'reread')
       return `${subject} ${why}. A reader with lag could then apply a row's changes in the wrong order. Wait until the topic's readers have no lag, and ${this.confirmAdvice(named)}`
-    return `${subject} ${why}, so its copies may have rows that it no longer has. If no row or key has changed without an event, or the copies may stay as they are, ${this.confirmAdvice(named)} Otherwise ${this.rebuildAdvice(named)}`
+    const [harm, condition] = why.includes(OTHER_KEY)
+      ? [
+          "A row's later events may be in another partition. So a reader with lag, or one that starts at the topic's beginning, can apply them in the wrong order.",
+          "If no key has got another value, the readers had no lag, and no new reader needs the topic's older events,",
+        ]
+      : [
+          tables.every((table) => this.#hasKey(table))
+            ? ''
+            : 'Without a key, they may also lack rows, and a plain snapshot would add each row a second time.',
+          'If no row or key has changed without an event, or the copies may stay as they are,',
+        ]
+    return [
+      `${subject} ${why}, so its copies may have rows that it no longer has.`,
+      harm,
+      `${condition} ${this.confirmAdvice(named)} Otherwise ${this.rebuildAdvice(named)}`,
+    ]
+      .filter(Boolean)
+      .join(' ')
   }
 
   /** Like the next two, it ends a sentence. */

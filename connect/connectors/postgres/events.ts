@@ -84,7 +84,7 @@ export class Events {
     return {
       topic: table.topic,
       key,
-      keySchema: key ? table.keySchema : undefined,
+      keySchema: key ? table.keySchemas.of(key) : undefined,
       value: {
         before,
         after,

@@ -1,7 +1,7 @@
 /** The slot says nothing of migrations. Two looks at the catalog show whether one has changed rows without events. */
 import { listed } from '../../../common/runtime/words.ts'
 import { type ListedTable, rowKeySql } from './catalog.ts'
-import { AND } from './drift.ts'
+import { AND, OTHER_KEY } from './drift.ts'
 import { fullName } from './names.ts'
 import type { Publication } from './publication.ts'
 import type { Session } from './session.ts'
@@ -22,6 +22,8 @@ export interface ColumnShape {
   readonly isFilled?: true
   /** The text or the null that the rows got when it was added, or false if that is unknown. Absent if it may be as old as the table. */
   readonly older?: string | null | false | undefined
+  /** It has allowed nulls, or older events lack it. A registry would refuse a schema in which it is required. */
+  readonly staysOptional?: true | undefined
   /** For a generated column: changes with its expression, and when the task begins to read it. */
   readonly formula?: string
   /** The values of the enums within its type, and the fields of the composite types there. Each has its oid. */
@@ -75,7 +77,7 @@ const SHAPES = `
     (SELECT jsonb_object_agg(inhrelid, xmin::text) FROM pg_inherits WHERE inhrelid = ANY(tree) AND inhrelid <> c.oid) AS links,
     (SELECT coalesce(jsonb_agg(jsonb_strip_nulls(jsonb_build_object(
         'name', attname, 'number', attnum, 'type', typname, 'version', a.xmin::text,
-        'form', (${FORM}),
+        'form', (${FORM}), 'staysOptional', nullif(NOT attnotnull, false),
         'isFilled', (SELECT bool_or(true) FROM pg_attribute own WHERE own.attrelid = ANY(tree) AND own.attname = a.attname AND own.atthasmissing),
         'older', (${OLDER}),
         'formula', (SELECT d.oid || ' ' || $3 FROM pg_attrdef d WHERE attgenerated <> '' AND (adrelid, adnum) = (attrelid, attnum)),
@@ -145,7 +147,12 @@ export function withFormerColumns(before: Shape, now: Shape, lsn: number): Shape
   return {
     ...now,
     columns: [
-      ...now.columns.map((column) => ({ ...column, older: olderOf(column, before, now) })),
+      ...now.columns.map((column) => {
+        const older = olderOf(column, before, now)
+        const old = before.columns.find(({ number }) => number === column.number)
+        const hadNulls = old ? old.staysOptional : typeof older !== 'string'
+        return { ...column, older, ...(hadNulls && { staysOptional: true as const }) }
+      }),
       ...gone.map(({ name, until = lsn }) => ({ name, number: 0, until })),
     ],
     ...(formerNames.length > 0 && { formerNames }),
@@ -205,7 +212,7 @@ export function whyStale(before: Shape, now: Shape): string | undefined {
     reasons.push('has a partition that was detached for a while')
   const numbersOf = ({ key, columns }: Shape): string =>
     String(key?.map((name) => columns.find((one) => one.name === name)?.number))
-  if (before.key && numbersOf(before) !== numbersOf(now)) reasons.push('has another key now')
+  if (before.key && numbersOf(before) !== numbersOf(now)) reasons.push(OTHER_KEY)
   else if (changedKeys(before, now).some(([old, { labels }]) => String(old?.labels) !== String(labels)))
     reasons.push('may have other values in its key after a change of their type')
   return reasons.join(AND) || undefined

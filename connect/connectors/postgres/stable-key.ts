@@ -1,5 +1,5 @@
 /** A key's bytes contain its schema, or the id of that schema. So the schema must not follow a migration that leaves the values alone. */
-import type { Column, Description } from './catalog.ts'
+import type { Column, Description, InKey } from './catalog.ts'
 import { fullName } from './names.ts'
 import type { Settings } from './settings.ts'
 import type { TableStates } from './table-states.ts'
@@ -8,7 +8,11 @@ import { keyColumnsOf } from './table.ts'
 interface KeyColumn extends Pick<Column, 'name' | 'default' | 'isRequired'> {
   readonly type: string
   readonly labels: readonly string[] | null
+  /** The narrower types that its values keep while they fit. Releases up to 0.6 have kept none. */
+  readonly narrower?: readonly string[]
 }
+
+const INTEGERS = ['int2', 'int4', 'int8']
 
 /** In keys, a column keeps the default, the NOT NULL and the list of enum values with which the task first saw it. */
 export function withStableKey(table: Description, states: TableStates, settings: Settings): Description {
@@ -17,22 +21,42 @@ export function withStableKey(table: Description, states: TableStates, settings:
   const known = JSON.parse(state.keyColumns ?? '[]') as KeyColumn[]
   const key = keyColumnsOf(table, settings)
   const columns = table.columns.map((column): Column => {
-    const { name, type, isRequired } = column
+    const { name, type } = column
     if (!key.includes(name)) return column
-    const first = known.find((one) => one.name === name && one.type === type.name)
-    if (first)
-      return {
-        ...column,
-        inKey: {
-          default: first.default,
-          isRequired: first.isRequired,
-          type: { ...type, labels: first.labels },
-        },
-      }
-    known.push({ name, type: type.name, labels: type.labels ?? null, default: column.default, isRequired })
-    return column
+    const asType = (wanted: string): KeyColumn | undefined =>
+      known.find((one) => one.name === name && one.type === wanted)
+    const inKey = (first: KeyColumn): InKey => ({
+      default: first.default,
+      isRequired: first.isRequired,
+      type: { ...type, name: first.type, labels: first.labels },
+    })
+    if (!asType(type.name))
+      known.push(
+        keyColumnOf(
+          column,
+          known.findLast((one) => one.name === name),
+        ),
+      )
+    const first = asType(type.name)!
+    return {
+      ...column,
+      inKey: inKey(first),
+      narrower: first.narrower?.map((one) => inKey(asType(one)!)) ?? [],
+    }
   })
   const keyColumns = JSON.stringify(known)
   if (keyColumns !== state.keyColumns) states.update(fullName(table), { keyColumns })
   return { ...table, columns }
+}
+
+function keyColumnOf({ name, type, default: usual, isRequired }: Column, former?: KeyColumn): KeyColumn {
+  const isWider = former && INTEGERS.slice(0, Math.max(0, INTEGERS.indexOf(type.name))).includes(former.type)
+  return {
+    name,
+    type: type.name,
+    labels: type.labels ?? null,
+    default: usual,
+    isRequired,
+    ...(isWider && { narrower: [...(former.narrower ?? []), former.type] }),
+  }
 }

@@ -3,8 +3,9 @@ import type { Fields, Position, Schema, SourceRecord } from '../../plugin/data.t
 import type { SourceItem, TopicFacts, TopicSize } from '../../plugin/plugins.ts'
 import { compactionAdvice, failOfKafka } from './advice.ts'
 import type { Catalog, ListedTable } from './catalog.ts'
-import { type Drift, MORE_PARTITIONS } from './drift.ts'
+import { type Drift, MORE_PARTITIONS, OTHER_KEY } from './drift.ts'
 import { Events } from './events.ts'
+import { narrowestOf } from './key-schemas.ts'
 import { fullName, type TableName, topicOf } from './names.ts'
 import { type Context, ON_DRIFT } from './settings.ts'
 import { markOf, type TableStates } from './table-states.ts'
@@ -107,7 +108,9 @@ export class TableTopics {
     const source = (record.value as Fields)['source'] as { schema: string; table: string } | undefined
     const table = source ? `${source.schema}.${source.table}` : ''
     const state = this.#states.get(table)
-    const preview = state && (await topics.previewKey(record))
+    const preview =
+      state &&
+      (await topics.previewKey({ ...record, keySchema: record.keySchema && narrowestOf(record.keySchema) }))
     // A transform has dropped this record, but may keep the next one.
     if (state && !preview) return
     this.#checked.add(record.valueSchema!)
@@ -118,7 +121,7 @@ export class TableTopics {
       )
     const keyFormat = preview.format ?? state.keyFormat
     const hasOwnTopic = preview.topic === record.topic && preview.format !== undefined && !mayBeNull(record)
-    if (state.keyFormat && state.keyFormat !== keyFormat) this.#stale(table, 'has another key now')
+    if (state.keyFormat && state.keyFormat !== keyFormat) this.#stale(table, OTHER_KEY)
     if (state.keyFormat !== keyFormat || state.hasOwnTopic !== hasOwnTopic)
       this.#states.update(table, { keyFormat, hasOwnTopic })
     if (!this.#repairs || !hasOwnTopic || this.#created.has(record.topic)) return

@@ -1,7 +1,7 @@
 /** Compares the catalog with the stored states: at the start, by the clock, and when the slot names an unknown table or column. */
 import { CaptureError } from './advice.ts'
 import { addsGenerated, allTables, type ListedTable, withoutDoubles } from './catalog.ts'
-import { AND, type Drift } from './drift.ts'
+import { AND, type Drift, OTHER_KEY } from './drift.ts'
 import { HiddenColumns } from './hidden-columns.ts'
 import { fullName, isCaptured, isSignalTable, topicOf } from './names.ts'
 import type { Relation } from './pgoutput.ts'
@@ -402,7 +402,7 @@ export class TableWatch {
     if (this.readsEarlyRows && !isKnown && !needsStream) this.#states.update(table, { early: 0 })
     if (isLate) this.#states.beginReading(table)
     else if (state || (!hasOnlyEvents && (isYoung || takesSnapshots(settings))))
-      this.#readByItself(table, 'had rows before it was captured', look.lsn)
+      this.#readByItself(table, 'had rows before it was captured', look.lsn, state === undefined)
   }
 
   /** Says why the topic of a new table may have rows that the table lacks. */
@@ -446,7 +446,7 @@ export class TableWatch {
     if (stale) this.#drift.stale(table, stale, lsn)
     // An earlier release has not stored the format of the keys, so the next record cannot show that it has changed.
     else if (keyColumns === null && this.#states.isInherited(table) && hasOtherKeyFields(before, now))
-      this.#drift.stale(table, 'has another key now', lsn)
+      this.#drift.stale(table, OTHER_KEY, lsn)
     // Any other publication keeps a table from becoming unlogged.
     const mayHaveBeenUnlogged =
       this.#last.publication.hasAll && columns.length === 0 && rewritten(before, now).length > 0
@@ -485,9 +485,13 @@ export class TableWatch {
       this.#context.log.warn(this.#newColumnText(table, newest.name, now.key !== null))
   }
 
-  /** If the settings keep snapshots from the table, it has drift instead. */
-  #readByItself(table: string, why: string, lsn: number): void {
+  /** If the settings keep snapshots from the table, or one would double its rows, it has drift instead. */
+  #readByItself(table: string, why: string, lsn: number, isFirst = false): void {
     const { settings } = this.#context
+    if (!isFirst && this.#drift.wouldDouble(table)) {
+      if (!this.#states.get(table)!.stale) this.#drift.lacks(table, why, lsn)
+      return
+    }
     const mayRead = isInSnapshots(settings, table)
     if (!mayRead) this.#drift.lacks(table, why, lsn)
     if (mayRead || settings[ON_DRIFT] === 'repair') this.#states.beginReading(table)

@@ -3,10 +3,11 @@ import { isDeepStrictEqual } from 'node:util'
 
 import { withConfidential } from '../../plugin/confidential.ts'
 import type { Fields, Schema, Value } from '../../plugin/data.ts'
-import type { Column, Description } from './catalog.ts'
+import type { Column, Description, InKey } from './catalog.ts'
 import { type ColumnField, fieldOf, escapesMask, withRules } from './column-field.ts'
 import { pastHeaderOf } from './column-past.ts'
 import { columnRulesOf } from './column-rules.ts'
+import { KeySchemas } from './key-schemas.ts'
 import { adjusted, fullName, sqlName, topicOf } from './names.ts'
 import type { Row } from './pgoutput.ts'
 import { envelopeSchema, optional } from './schemas.ts'
@@ -16,7 +17,7 @@ export class Table {
   readonly schema: string
   readonly name: string
   readonly topic: string
-  readonly keySchema: Schema
+  readonly keySchemas: KeySchemas
   readonly envelopeSchema: Schema
   /** Whether the old row of a change has the whole key. */
   readonly hasOldKeys: boolean
@@ -52,13 +53,16 @@ export class Table {
         (name && fieldOf(description, at, key.includes(name) ? 'value of key' : 'value', context)) || [],
     )
     const rules = columnRulesOf(properties)
-    const ofKeys = {
-      ...description,
-      columns: description.columns.map((column) => ({ ...column, ...column.inKey })),
-    }
+    const keyFieldOf = ({ at, column }: ColumnField, form: InKey | undefined): ColumnField =>
+      fieldOf(
+        { ...description, columns: description.columns.with(at, { ...column, ...form }) },
+        at,
+        'key',
+        context,
+      )!
     this.#keys = key
       .flatMap((name) => fields.filter(({ column }) => column.name === name))
-      .map(({ at }) => fieldOf(ofKeys, at, 'key', context)!)
+      .map((field) => keyFieldOf(field, field.column.inKey))
     this.#values = fields
       .filter((field) => isInValue(field.column) && !escapesMask(field, this, rules, context))
       .map((field) => withRules(field, this, rules, context))
@@ -69,7 +73,13 @@ export class Table {
       .split('.')
       .map((part) => adjusted(part, settings['schema.name.adjustment.mode']))
       .join('.')
-    this.keySchema = structOf(`${prefix}.Key`, this.#keys)
+    this.keySchemas = new KeySchemas(
+      `${prefix}.Key`,
+      this.#keys.map((field) => [
+        ...(field.column.narrower ?? []).map((form) => keyFieldOf(field, form)),
+        field,
+      ]),
+    )
     this.envelopeSchema = envelopeSchema(
       `${prefix}.Envelope`,
       optional(structOf(`${prefix}.Value`, this.#values)),
@@ -90,6 +100,7 @@ export class Table {
     const columns = this.#description.columns.with(lacking.at, {
       ...this.columns[lacking.at]!,
       inKey: undefined,
+      narrower: [],
       isRequired: false,
       default: null,
     })

@@ -54,7 +54,7 @@ export async function announceTruncation(
 ): Promise<void> {
   if (table.keyNames.length === 0) return
   const header = { key: TRUNCATION, value: String(states.get(fullName(table))!.lsn) }
-  await topics.announce(table.keySchema, deleteIn(changes, table), header).catch(failOfKafka)
+  await topics.announce(table.keySchemas.widest, deleteIn(changes, table), header).catch(failOfKafka)
 }
 
 function deleteIn(changes: Changes, table: Table): DeleteOf {

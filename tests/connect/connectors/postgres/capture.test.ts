@@ -124,7 +124,9 @@ await describeWith(postgres, 'change capture', (programs) => {
   }, 60_000)
 
   test('the rows of all tables in a snapshot have one timestamp, so a join by time finds them', async () => {
-    await db.query('INSERT INTO t SELECT generate_series(1, 600); CREATE TABLE u AS SELECT * FROM t')
+    await db.query(
+      'INSERT INTO t SELECT generate_series(1, 600); CREATE TABLE u AS TABLE t; ALTER TABLE u ADD PRIMARY KEY (id)',
+    )
     const beforeMs = Date.now()
     const { records } = await start().streaming()
     expect(records[0]!.timestamp).toBeGreaterThanOrEqual(beforeMs)
@@ -294,7 +296,7 @@ await describeWith(postgres, 'change capture', (programs) => {
 
   test("a snapshot follows the publication's filter and the user's SELECT", async () => {
     await db.query(`ALTER TABLE t ADD secret text DEFAULT 's'; INSERT INTO t VALUES (1), (2); CREATE TABLE u AS TABLE t;
-      CREATE PUBLICATION ${name} FOR TABLE t (id) WHERE (id > 1)`)
+      ALTER TABLE u ADD PRIMARY KEY (id); CREATE PUBLICATION ${name} FOR TABLE t (id) WHERE (id > 1)`)
     const key = 'snapshot.select.statement.overrides'
     const task = await start({
       'table.include.list': 'public.[tu]',

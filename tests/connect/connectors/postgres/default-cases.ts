@@ -2,6 +2,7 @@
 import type { Client } from 'pg'
 
 import { INEXACT } from '../../../../common/change-headers.ts'
+import { snapshotRequests } from '../../../../connect/connectors/postgres/table-states.ts'
 import type { Fields, Position, SourceRecord } from '../../../../connect/plugin/data.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
 import type { PostgresServer } from '../../../support/postgres.ts'
@@ -317,7 +318,7 @@ export function defaultCases(serverOf: () => PostgresServer): void {
 
     test.each([
       ['TRUNCATE t', 'was truncated'],
-      ['ALTER TABLE t ALTER id TYPE bigint', 'has another key'],
+      ['ALTER TABLE t RENAME id TO code', 'in the wrong order'],
     ])('capture continues after %s', async (sql, words) => {
       const task = await after(`${sql}; INSERT INTO t VALUES (2, 0)`)
       await task.until(() => task.events.includes('c 2,0'))
@@ -365,10 +366,46 @@ export function defaultCases(serverOf: () => PostgresServer): void {
     })
 
     test('a table without a key is captured after its advice', async () => {
-      await db.query('CREATE TABLE log (n int)')
+      await db.query('CREATE TABLE u AS SELECT 6 AS n')
       const task = await start().streaming()
-      await db.query(`INSERT INTO log VALUES (7); ${/run: (.*)/.exec(flagsOf(task))![1]}`)
-      expect(await task.take(2)).toEqual(['r 1,5', 'r 7'])
+      await db.query(`INSERT INTO u VALUES (7); ${/run: (.*)/.exec(flagsOf(task))![1]}`)
+      expect([await caughtUp(task), flagsOf(task)]).toEqual([['r 6', 'r 7'], ''])
+    })
+
+    test.each([
+      'ALTER TABLE u ALTER n TYPE bigint',
+      `CREATE TABLE next AS TABLE u; ALTER TABLE next REPLICA IDENTITY FULL; DROP TABLE u; ALTER TABLE next RENAME TO u`,
+      'ALTER PUBLICATION NAME DROP TABLE u',
+    ])('neither the task nor its advice doubles the rows of a table without a key after %s', async (sql) => {
+      await db.query(`${KEYLESS}; INSERT INTO u VALUES (1, 1)`)
+      const task = await after(sql.replace('ON NAME', `ON ${name}`), ONLY_U)
+      expect(await caughtUp(task)).toEqual([])
+      expect(flagsOf(task)).toMatch(/a second time.*\/confirm\?table=public\.u.*empty the copies/)
+      const stored = await stop(task)
+      const request = { tables: ['public.u'], areConfirmed: true, areEmptied: false } as const
+      const next = start(ONLY_U, [...stored, ...snapshotRequests(task.context.settings, stored, request)])
+      await db.query('INSERT INTO u VALUES (2, 2)')
+      expect([await caughtUp(next), flagsOf(next)]).toEqual([['c 2,2'], ''])
+    })
+
+    test('a key keeps the type that it had as long as its value fits, also after a restart', async () => {
+      await db.query('CREATE TABLE u (id smallserial PRIMARY KEY); INSERT INTO u VALUES (1)')
+      const first = await after(`ALTER TABLE u ALTER id TYPE int; INSERT INTO u VALUES (40000)`)
+      await caughtUp(first)
+      await db.query('ALTER TABLE u ALTER id TYPE bigint; INSERT INTO u VALUES (9007199254740993), (-2)')
+      await db.query('UPDATE u SET id = id WHERE id IN (1, 40000)')
+      const second = start({}, await stop(first))
+      await caughtUp(second)
+      const schemas = tasks
+        .flatMap(({ records }) => records.filter(({ topic }) => topic.endsWith('.u')))
+        .map(({ key, keySchema }) => `${(key as Fields)['id'] as number} ${JSON.stringify(keySchema)}`)
+      expect([...new Set(schemas)].map((text) => text.replace(/ .*"(int\d+)".*/, ' $1'))).toEqual([
+        '1 int16',
+        '40000 int32',
+        '9007199254740993 int64',
+        '-2 int16',
+      ])
+      expect([flagsOf(first), flagsOf(second)]).toEqual(['', ''])
     })
 
     test.each(['initial', 'no_data'])('a new table has all its rows, with snapshot.mode=%s', async (mode) => {

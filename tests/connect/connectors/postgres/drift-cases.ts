@@ -416,7 +416,8 @@ export function driftCases(serverOf: () => PostgresServer): void {
     test.each([
       ['ALTER TABLE t ALTER id SET DEFAULT 7', false],
       [`ALTER TYPE mood ADD VALUE 'b'`, false],
-      ['ALTER TABLE t ALTER id TYPE bigint', true],
+      ['ALTER TABLE t ALTER id TYPE bigint', false],
+      ['ALTER TABLE t ALTER id TYPE smallint', true],
       ['ALTER TABLE t RENAME id TO code', true],
     ])('a key keeps its schema, or the task says that it is another key: %s', async (sql, isOther) => {
       await db.query(
@@ -461,7 +462,7 @@ export function driftCases(serverOf: () => PostgresServer): void {
     test.each([
       ['before', 'TYPE bigint'],
       ['before', 'SET DEFAULT 7'],
-      ['after', 'TYPE bigint'],
+      ['after', 'TYPE smallint'],
     ])('a key that changes %s an upgrade is another key: %s', async (when, change) => {
       const stored = await inherited(REPAIR)
       const migrate = () => db.query(`ALTER TABLE t ALTER id ${change}`)
