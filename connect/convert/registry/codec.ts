@@ -28,8 +28,6 @@ import type { Mapping, Warn } from './mapping.ts'
 const MAX_CACHED = 1000
 const FETCHES_AT_ONCE = 8
 const PAUSE_MS = 1000
-const IF_INCOMPATIBLE =
-  ' If the consumers can handle this change, send {"compatibility":"NONE"} to the registry with PUT /config/SUBJECT.'
 const SCHEMALESS = {}
 
 type Write = (value: Value) => Buffer
@@ -118,9 +116,18 @@ export class RegistryCodec implements Codec {
       }
       const source = { type, text: own.print(), references: [] }
       const normalize = options['normalize.schemas']
+      const advise = (cause: unknown): never => {
+        if (!(cause instanceof RegistryError && cause.status === 409)) throw cause
+        throw new Error(
+          `If the consumers read with the writer's schema, as sinks do, send {"compatibility":"NONE"} to the registry with PUT /config/${encodeURIComponent(subject)}. ${cause.message}`,
+          { cause },
+        )
+      }
       const target = isOwn
         ? {
-            ...(await placed(registry, subject, source, { autoRegister, normalize, onWarning }, signal)),
+            ...(await placed(registry, subject, source, { autoRegister, normalize, onWarning }, signal).catch(
+              advise,
+            )),
             schema: own,
           }
         : await writerOf(registry, type, { id, useLatest, subject }, destination, signal)
@@ -160,9 +167,8 @@ export class RegistryCodec implements Codec {
       } catch (cause) {
         signal.throwIfAborted()
         const { message } = cause as Error
-        const advice = cause instanceof RegistryError && cause.status === 409 ? IF_INCOMPATIBLE : ''
         if (!(cause instanceof RegistryAwayError))
-          throw Object.assign(new Error(`${title} ${failure}. ${message}${advice}`, { cause }), {
+          throw Object.assign(new Error(`${title} ${failure}. ${message}`, { cause }), {
             isLasting: true,
           })
         flag(title, `${message} The task waits, and tries again.`)

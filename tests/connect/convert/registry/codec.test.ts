@@ -134,6 +134,7 @@ test('a refused schema stops the source, which goes on once the registry takes i
   const { source, sink, says, received } = await start('changes', 'AvroConverter', [order(1), changed])
   await source()
   await says('to-changes', 'value.converter cannot write to the topic changes')
+  await says('to-changes', 'with PUT /config/changes-value.')
   await registry.ask('PUT /config/changes-value', { compatibility: 'NONE' })
   await sink()
   expect(await received(2)).toEqual([
