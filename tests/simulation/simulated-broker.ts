@@ -56,6 +56,7 @@ export class SimulatedBroker {
   startedMs = 0
   /** Whether a log directory has gone offline in this life of the process. Only a restarted process uses the directory again. */
   hasOfflineDirectory = false
+  #hasUnreadableSegment = false
   /** Whether the machine has lost data, and not all replicas have been in sync since. */
   isHarmed = false
   onPowerCut: (() => void) | undefined
@@ -125,7 +126,7 @@ export class SimulatedBroker {
     network.powerOn(this.host)
     const process = this.#newProcess()
     this.#process = process
-    this.hasOfflineDirectory = false
+    this.hasOfflineDirectory = this.#hasUnreadableSegment = false
     this.startedMs = world.nowMs
     const files = this.disk.of(process)
     const server = new BrokerServer({
@@ -136,6 +137,8 @@ export class SimulatedBroker {
       logger: story.logger(this.id, {}, (message, fields) => {
         truncations.heard(this.id, message, fields)
         if (message === OFFLINE) this.hasOfflineDirectory = true
+        if (message.includes('copied again') && String(fields['problem']).startsWith('EIO'))
+          this.#hasUnreadableSegment = true
       }),
       random: world.random,
       onFailure: (error) => {
@@ -217,9 +220,9 @@ export class SimulatedBroker {
     }
   }
 
-  /** Restarts the process if a log directory is offline, so that the broker uses the directory again. */
+  /** Restarts the process if a log directory is offline or has failed under the scrub, so that the broker uses the directory again. */
   restartIfOffline(): void {
-    if (!this.hasOfflineDirectory || !this.#wanted) return
+    if (!(this.hasOfflineDirectory || this.#hasUnreadableSegment) || !this.#wanted) return
     this.#cluster.story.tell(this.id, 'is restarted to use its log directories again')
     this.kill()
     this.start()
