@@ -387,7 +387,7 @@ export class BrokerServer {
     const { config, clock, store } = this.#options
     const quorum = config.get('quorum.connect')
     const timeoutMs = config.get('quorum.connect.timeout.ms')
-    const minInSyncReplicas = ({ configs }: TopicImage): number =>
+    const minInSyncReplicas = ({ configs }: Pick<TopicImage, 'configs'>): number =>
       config.topic(configs).get('min.insync.replicas')
     const metadata = new ClusterMetadata({ store, clock, logger: this.#logger, minInSyncReplicas })
     this.#closers.push('metadata', () => metadata.close())

@@ -45,7 +45,7 @@ const LOAD_PATIENCE_MS = 1000
 export interface GroupCoordinatorOptions {
   readonly config: Config
   readonly replicas: StateReplicas
-  readonly metadata: Pick<ClusterMetadata, 'image' | 'subscribe' | 'waitFor'>
+  readonly metadata: Pick<ClusterMetadata, 'image' | 'subscribe' | 'waitFor' | 'minInSyncReplicas'>
   readonly limits?: StateLimits | undefined
   readonly clock: BrokerClock
   readonly logger: Logger

@@ -2,13 +2,14 @@
  * Creates an internal topic, in which the broker stores its own state, when it is first needed.
  *
  * The number of replicas is decided once for the life of the cluster, often while the cluster is still starting. A
- * configured replication factor is applied exactly: the topic waits until enough brokers are alive. Only the default
+ * configured replication factor is applied exactly: the topic waits until the cluster has enough nodes. Only the default
  * is lowered for a smaller cluster, and only after no broker has joined or left for a while
  * (docs/design/coordinators.md).
  */
+import { absentBrokersFor, countLiveNodes } from '../metadata/absent-nodes.ts'
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
-import type { BrokerRegistration, MetadataImage, TopicImage } from '../metadata/image.ts'
-import { countNodes, nodesOfCluster } from '../metadata/nodes.ts'
+import type { BrokerRegistration, TopicImage } from '../metadata/image.ts'
+import { nodesOfCluster } from '../metadata/nodes.ts'
 import { StoreUnavailableError } from '../metadata/store.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
@@ -32,7 +33,7 @@ export interface InternalTopicOptions {
   /** The config key of the replication factor, and whether it is set explicitly. */
   readonly replicationFactorKey: string
   readonly replicationFactorIsSet: boolean
-  readonly metadata: Pick<ClusterMetadata, 'image' | 'subscribe' | 'waitFor'>
+  readonly metadata: Pick<ClusterMetadata, 'image' | 'subscribe' | 'waitFor' | 'minInSyncReplicas'>
   /** Assigns replicas and commits the topic. Rejects with TOPIC_ALREADY_EXISTS if another broker was faster. */
   readonly createTopic: (spec: InternalTopicSpec) => Promise<unknown>
   readonly clock: Clock
@@ -53,7 +54,7 @@ export class InternalTopic {
 
   start(): void {
     this.#unsubscribe = this.#options.metadata.subscribe((image, _delta, previous) => {
-      if (liveBrokers(image) !== liveBrokers(previous)) {
+      if (countLiveNodes(image) !== countLiveNodes(previous)) {
         this.#brokersChangedAtMs = this.#options.clock.monotonicMs()
       }
     })
@@ -146,8 +147,9 @@ export class InternalTopic {
 
   #replicationFactor(): number {
     const { spec, metadata, clock, replicationFactorIsSet } = this.#options
-    const live = liveBrokers(metadata.image)
-    if (live >= spec.replicationFactor) return spec.replicationFactor
+    const live = countLiveNodes(metadata.image)
+    const absent = absentBrokersFor(metadata.image, spec.replicationFactor, metadata.minInSyncReplicas(spec))
+    if (live >= spec.replicationFactor || absent.length > 0) return spec.replicationFactor
     const isNodeDown = live < nodesOfCluster(metadata.image)
     if (replicationFactorIsSet || isNodeDown || live === 0) throw this.#tooFewBrokers(live)
     const unchangedMs = clock.monotonicMs() - this.#brokersChangedAtMs
@@ -181,10 +183,4 @@ export class InternalTopic {
       `internal topic gets fewer replicas than the default because the cluster has fewer brokers; set ${replicationFactorKey} before its first use if more brokers are to come`,
     )
   }
-}
-
-/** Counts the brokers that can get replicas of one partition: alive, not shutting down, and one for each node. */
-function liveBrokers({ brokers }: MetadataImage): number {
-  const live = [...brokers.values()].flatMap(({ id, shuttingDown }) => (shuttingDown ? [] : [id]))
-  return countNodes(live, brokers)
 }

@@ -39,7 +39,7 @@ const FIRST_EXPIRY_MS = 60_000
 export interface TransactionCoordinatorOptions {
   readonly config: Config
   readonly replicas: StateReplicas
-  readonly metadata: Pick<ClusterMetadata, 'image' | 'subscribe' | 'waitFor'>
+  readonly metadata: Pick<ClusterMetadata, 'image' | 'subscribe' | 'waitFor' | 'minInSyncReplicas'>
   /** Connections for transaction markers only, so that other requests do not wait behind a marker. */
   readonly channels: Pick<BrokerChannels, 'request'>
   /** Resolves with an id that no producer has had. Rejects with a KafkaError after which producers retry. */

@@ -81,7 +81,7 @@ async function createTopic(
   try {
     if (!hasOnCluster(context, 'create')) demand(context, 'create', 'Topic', name)
     const configs = checkTopic(topic, context)
-    const assignment = assignmentOf(topic, context)
+    const assignment = assignmentOf(topic, configs, context)
     if (configs.has('encryption.key')) await context.encryption.check(name, configs)
     // As in Apache Kafka, the response has a random topic id, which shows that the topic could be created.
     if (validateOnly) return created(name, newUuid(), assignment, configs, context)
@@ -119,13 +119,19 @@ function checkTopic(topic: Topic, context: RequestContext): Map<string, string> 
   return configs
 }
 
-function assignmentOf(topic: Topic, context: RequestContext): number[][] {
+function assignmentOf(
+  topic: Topic,
+  configs: ReadonlyMap<string, string>,
+  context: RequestContext,
+): number[][] {
   const { numPartitions, replicationFactor, assignments } = topic
   if (assignments.length === 0) {
-    return context.topics.assign(
-      numPartitions === DEFAULT ? context.config.get('num.partitions') : numPartitions,
-      replicationFactor === DEFAULT ? context.topics.defaultReplicationFactor : replicationFactor,
-    )
+    return context.topics.assign({
+      partitions: numPartitions === DEFAULT ? context.config.get('num.partitions') : numPartitions,
+      replicationFactor:
+        replicationFactor === DEFAULT ? context.topics.defaultReplicationFactor : replicationFactor,
+      configs,
+    })
   }
   if (numPartitions !== DEFAULT || replicationFactor !== DEFAULT) {
     throw new KafkaError(

@@ -71,7 +71,7 @@ export interface ClusterMetadataOptions {
   readonly clock: Clock
   readonly logger: Logger
   /** Default: 1, for programs that write no partition states. */
-  readonly minInSyncReplicas?: (topic: TopicImage) => number
+  readonly minInSyncReplicas?: (topic: Pick<TopicImage, 'configs'>) => number
 }
 
 export class ClusterMetadata {
@@ -90,7 +90,7 @@ export class ClusterMetadata {
   readonly #closing = new AbortController()
 
   /** How many replicas must be in sync for acks=all. */
-  readonly minInSyncReplicas: (topic: TopicImage) => number
+  readonly minInSyncReplicas: (topic: Pick<TopicImage, 'configs'>) => number
 
   constructor(options: ClusterMetadataOptions) {
     this.minInSyncReplicas = options.minInSyncReplicas ?? (() => 1)
@@ -274,7 +274,7 @@ export class ClusterMetadata {
   }
 
   /**
-   * Creates a topic and the states of its partitions. All live replicas are in sync. The first of them leads,
+   * Creates a topic and the states of its partitions. All live replicas that stay are in sync. The first of them leads,
    * preferably one with disk space. Rejects with KafkaError TOPIC_ALREADY_EXISTS or INVALID_REPLICA_ASSIGNMENT, or with
    * StoreUnavailableError.
    *
@@ -465,7 +465,8 @@ export class ClusterMetadata {
       )
     }
     return assignment.slice(0, STATES_PER_COMMIT).map((replicas, index) => {
-      const isr = replicas.filter(isAlive)
+      const staying = replicas.filter((id) => brokers.get(id)?.shuttingDown === false)
+      const isr = staying.length > 0 ? staying : replicas.filter(isAlive)
       const withRoom = isr.find((id) => !brokers.get(id)?.shortOfSpace)
       const state = { leader: withRoom ?? isr[0]!, leaderEpoch: 0, isr }
       return {

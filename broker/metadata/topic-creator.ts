@@ -1,8 +1,9 @@
-/** Creates topics: spreads their replicas over the live brokers, and commits them to the metadata. */
+/** Creates topics: spreads their replicas over the brokers, and commits them to the metadata. */
 import type { Config } from '../config/config.ts'
-import { assignReplicas } from './assignment.ts'
+import { absentBrokersFor, absentNodes, countLiveNodes, stayingBrokers } from './absent-nodes.ts'
+import { assignReplicas, type PlaceableBroker } from './assignment.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
-import type { BrokerRegistration, TopicImage } from './image.ts'
+import type { TopicImage } from './image.ts'
 import { nodesOfCluster } from './nodes.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
@@ -48,11 +49,6 @@ export class TopicCreator {
     if (this.#options.ignoresCase) checkLetterCase(name, this.#options.metadata.image)
   }
 
-  /** The brokers that may get new replicas: they are alive and not shutting down. */
-  candidates(): BrokerRegistration[] {
-    return [...this.#options.metadata.image.brokers.values()].filter(({ shuttingDown }) => !shuttingDown)
-  }
-
   get defaultReplicationFactor(): number {
     const { config, metadata } = this.#options
     const wanted = config.get('default.replication.factor')
@@ -61,19 +57,37 @@ export class TopicCreator {
   }
 
   /** Returns the replicas of each partition. Throws INVALID_PARTITIONS and INVALID_REPLICATION_FACTOR. */
-  assign(partitions: number, replicationFactor: number): number[][] {
-    return assignReplicas(this.candidates(), partitions, replicationFactor, this.#options.random)
+  assign({ partitions, replicationFactor, configs }: Omit<NewTopic, 'name'>): number[][] {
+    const brokers = this.#candidates(replicationFactor, configs)
+    return assignReplicas(brokers, partitions, replicationFactor, this.#options.random)
   }
 
   /** Returns the replicas of `more` new partitions of an existing topic. */
-  assignMore({ partitions }: TopicImage, more: number, replicationFactor: number): number[][] {
+  assignMore({ partitions, configs }: TopicImage, more: number, replicationFactor: number): number[][] {
     const existing = partitions.map(({ replicas }) => replicas)
-    return assignReplicas(this.candidates(), more, replicationFactor, { existing })
+    return assignReplicas(this.#candidates(replicationFactor, configs), more, replicationFactor, { existing })
+  }
+
+  /** Nodes that are down get replicas only if the live ones are too few. */
+  #candidates(replicationFactor: number, configs: NewTopic['configs']): PlaceableBroker[] {
+    const { config, metadata } = this.#options
+    const { image } = metadata
+    const needed = Math.min(replicationFactor, config.topic(configs).get('min.insync.replicas'))
+    const live = countLiveNodes(image)
+    const down = live < needed ? absentNodes(image) : []
+    if (down.length > 0 && live + down.length >= replicationFactor) {
+      throw new KafkaError(
+        'INVALID_REPLICATION_FACTOR',
+        `replication factor ${replicationFactor}: min.insync.replicas needs ${needed} live nodes, and the cluster has ${live}. ` +
+          `Start broker ${down.map((ids) => Math.min(...ids)).join(' and ')}, and try again`,
+      )
+    }
+    return [...stayingBrokers(image), ...absentBrokersFor(image, replicationFactor, needed)]
   }
 
   /** Rejects with TOPIC_ALREADY_EXISTS, and with the errors of `assign`. */
   create(topic: NewTopic): Promise<TopicImage> {
-    const assignment = this.assign(topic.partitions, topic.replicationFactor)
+    const assignment = this.assign(topic)
     return this.#options.metadata.createTopic({ name: topic.name, assignment, configs: topic.configs })
   }
 

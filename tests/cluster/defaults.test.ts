@@ -4,6 +4,7 @@ import { globSync, rmSync, statSync } from 'node:fs'
 import {
   alterConfigs,
   Cluster,
+  createPartitions,
   createTopics,
   describeConfigs,
   describeTopics,
@@ -13,6 +14,7 @@ import {
 } from '../../client/api.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { InProcessCluster } from '../support/in-process-cluster.ts'
+import { logBytes } from '../support/log-bytes.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { waitUntil } from '../support/wait-until.ts'
 
@@ -88,7 +90,45 @@ test('a topic does not get fewer replicas because a broker is down, unless it as
   await brokers.stop(2)
   const results = await createTopics(cluster, [{ name: 'plain' }, { name: 'single', replicationFactor: 1 }])
   expect(results.map(({ error }) => error?.error)).toEqual(['INVALID_REPLICATION_FACTOR', undefined])
+  expect(results[0]!.error!.message).toContain('Start broker 2, and try again')
 })
+
+test('with one of three brokers down, new partitions get three replicas, and the broker copies them later', async () => {
+  await start(1, 2, 3)
+  await createTopics(cluster, [{ name: 'grown', partitions: 1 }])
+  await brokers.stop(3)
+  const results = [
+    // The controller writes the states that do not fit into the first transaction.
+    ...(await createTopics(cluster, [{ name: 'declared', partitions: 130 }])),
+    ...(await createPartitions(cluster, [{ name: 'grown', count: 3 }])),
+    ...(await createTopics(cluster, [{ name: 'strict', configs: { 'min.insync.replicas': '3' } }])),
+  ]
+  expect(results.map(({ error }) => error?.error)).toEqual([
+    undefined,
+    undefined,
+    'INVALID_REPLICATION_FACTOR',
+  ])
+  const producer = new Producer(cluster, { transactionalId: 'first' })
+  await producer.transaction(async () => {
+    await producer.send({ topic: 'automatic', partition: 0, value: 'without broker 3' })
+  })
+  await producer.close()
+  const names = ['declared', 'grown', 'automatic', '__transaction_state']
+  const partitions = async () => (await describeTopics(cluster, names)).flatMap((topic) => topic.partitions)
+  const states = (await partitions()).map(({ replicas, isr }) =>
+    [replicas, isr].map((ids) => ids.toSorted((a, b) => a - b).join()).join(' '),
+  )
+  expect(new Set(states)).toEqual(new Set(['1,2,3 1,2']))
+  expect(new Set((await partitions()).map(({ replicas }) => replicas[0])).size).toBe(3)
+
+  await brokers.start(3)
+  await waitUntil(
+    async () => (await partitions()).every(({ isr }) => isr.length === 3),
+    'all are in sync',
+    60_000,
+  )
+  expect(logBytes(brokers.logDir(3), 'automatic', 0).includes('without broker 3')).toBe(true)
+}, 120_000)
 
 test('the last of three brokers acknowledges nothing', async () => {
   await start(1, 2, 3)

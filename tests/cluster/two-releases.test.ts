@@ -44,9 +44,18 @@ test.each([
       await write('all of one release')
       await cluster.shutdown(3)
       await write('while broker 3 is changed')
+      // The last release refuses this.
+      if (first === undefined) {
+        await client.createTopic('meanwhile', { replicationFactor: 3 })
+        await client.write('meanwhile', 0, ['without broker 3'])
+      }
       joined = 3
       await cluster.start(3)
       await client.waitForIsr(TOPIC, 3)
+      if (first === undefined) {
+        await client.waitForIsr('meanwhile', 3)
+        expect(logBytes(cluster.broker(3).logDir, 'meanwhile', 0).includes('without broker 3')).toBe(true)
+      }
       await write('with broker 3 of the other release')
       // Broker 3 takes over from broker 1.
       await cluster.kill(1)

@@ -11,6 +11,7 @@ const NOTHING_ELSE = { controllerChanged: false, brokerConfigsChanged: false, cl
 
 export class ImageSource {
   image: MetadataImage = EMPTY_IMAGE
+  readonly minInSyncReplicas = (): number => 2
   readonly #listeners = new Set<ImageListener>()
 
   subscribe(listener: ImageListener): () => void {

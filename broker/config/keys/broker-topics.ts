@@ -22,7 +22,7 @@ export const TOPIC_DEFAULT_KEYS = {
     type: 'int',
     default: 3,
     min: 1,
-    doc: 'Default number of replicas of each partition of a new topic. If it is not set and the cluster has fewer nodes, each node gets one. While too few nodes are alive, a new topic needs its own replication factor.',
+    doc: 'Default number of replicas of each partition of a new topic. If it is not set and the cluster has fewer nodes, each node gets one. If too few nodes are alive, a node that is down and has other replicas gets one too, as long as the live ones reach `min.insync.replicas`.',
   },
   'min.insync.replicas': {
     type: 'int',

@@ -50,14 +50,14 @@ test('creates fewer replicas than the default if the cluster stays small for 3 s
   expect(created).toEqual([1])
 })
 
-test('waits for a broker that is down, and has replicas of other topics', async () => {
+test('counts brokers that are down and have replicas, and waits until min.insync.replicas are alive', async () => {
   const { metadata, clock, created, topic } = scene()
   const orders = topicImage('orders', 'orders-topic-id-12345A', 1)
   metadata.setTopics({ ...orders, partitions: [{ ...orders.partitions[0]!, replicas: [1, 2, 3] }] })
-  metadata.setBrokers(1, 2)
+  metadata.setBrokers(1)
   clock.advance(3_600_000)
   await expect(topic.ensure()).rejects.toThrow('start the others, or lower offsets.topic.replication.factor')
-  metadata.setBrokers(1, 2, 3)
+  metadata.setBrokers(1, 2)
   await topic.ensure()
   expect(created).toEqual([3])
 })
