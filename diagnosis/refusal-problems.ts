@@ -163,6 +163,14 @@ function adviceFor(cases: readonly LastingRefusal[], place: Place, caller: Calle
   const { error, user = '' } = cases[0]!
   // Such an error is most often the cluster's, and not the client's.
   if (isRetriable(error)) return logsAt(place)
+  if (error === 'OUT_OF_ORDER_SEQUENCE_NUMBER')
+    return {
+      cause:
+        'the producer does not send the batch that the partition expects next, so none of its later ones is stored there.',
+      ...say(
+        'restart the application, which gives it a new producer, and send the records again that were not acknowledged',
+      ),
+    }
   if (!error.endsWith('AUTHORIZATION_FAILED'))
     return fix`correct the client, or the setting that the error names. The brokers' log may say more: [[${logsAt(place).command}]]`
   const file = place.kind === 'local' ? 'users.yaml' : 'cluster.yaml'

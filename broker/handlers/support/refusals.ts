@@ -2,7 +2,13 @@
 import { type ErrorName, shortened } from '../../../common/protocol/errors.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
 import { Streak, streakKeyOf } from '../../../common/runtime/refusal-streak.ts'
-import type { LastingRefusal, OwnError, RecentRefusal, Refused } from '../../../common/runtime/symptoms.ts'
+import {
+  LASTING_MS,
+  type LastingRefusal,
+  type OwnError,
+  type RecentRefusal,
+  type Refused,
+} from '../../../common/runtime/symptoms.ts'
 import { isOwnClient } from '../../../common/services.ts'
 import type { ImageDelta } from '../../metadata/image.ts'
 
@@ -51,6 +57,8 @@ interface Entry {
 export class Refusals {
   readonly #clock: Clock
   readonly #entries = new Map<string, Entry>()
+  /** Since when each producer has lacked the batch that a log expects. The latest comes last. */
+  readonly #gapsSinceMs = new Map<string, number>()
   #sweptMs = -Infinity
 
   constructor(clock: Clock) {
@@ -62,6 +70,7 @@ export class Refusals {
     // The nodes' own services have findings of their own.
     if (isOwnClient(clientId, user)) return
     const nowMs = this.#clock.monotonicMs()
+    if (error === 'OUT_OF_ORDER_SEQUENCE_NUMBER' && !this.#isStuck(refused, nowMs)) return
     this.#sweep(nowMs)
     const hasRoom = (key: string): boolean => this.#entries.size < MAX_STREAKS || this.#entries.has(key)
     const [narrow, wide] = [streakKeyOf(refused), streakKeyOf(refused, true)]
@@ -106,6 +115,20 @@ export class Refusals {
       attemptsMs: entry.attemptsMs,
       quietMs: Math.round(nowMs - entry.streak.lastMs),
     }))
+  }
+
+  /**
+   * After any retriable failure, the batches that were in flight behind the failed one are out of order. Only a log that keeps
+   * expecting the same sequence proves that the producer does not get on. The reason names producer, epoch and both sequences.
+   */
+  #isStuck({ topic, reason = '' }: Refused, nowMs: number): boolean {
+    const gaps = this.#gapsSinceMs
+    const gap = `${topic} ${reason.replace(/sequence -?\d+/, '')}`
+    const sinceMs = gaps.get(gap) ?? nowMs
+    gaps.delete(gap)
+    gaps.set(gap, sinceMs)
+    if (gaps.size > MAX_STREAKS) gaps.delete(gaps.keys().next().value!)
+    return nowMs - sinceMs >= LASTING_MS
   }
 
   #lasted(isQuiet: boolean): LastingRefusal[] {

@@ -165,3 +165,35 @@ describe('three brokers', () => {
     expect(deniedProblems(reports(), PLACE, {})).toEqual([])
   })
 })
+
+describe('a batch that is out of order', () => {
+  /** The words of storage/log/producer-state.ts. */
+  const outOfOrder = (sent: number, expected: number) => ({
+    error: 'OUT_OF_ORDER_SEQUENCE_NUMBER',
+    reason: `producer 7 of epoch 0 sent sequence ${sent}, expected ${expected}`,
+  })
+
+  test('is no problem while its producer gets on', () => {
+    for (let at = 0; at < 3000; at += 10)
+      for (const sent of [1, 2]) refuseAfter([1], outOfOrder(at + sent, at))
+    expect([refusals.lasting(), refusals.recent()]).toEqual([[], []])
+  })
+
+  test('is reported if the broker keeps expecting the same batch, also among healthy producers', () => {
+    for (let at = 1; at <= 125; at++) {
+      refuseAfter([1], outOfOrder(at, 0))
+      refuseAfter([0], outOfOrder(at + 1, at))
+    }
+    const problems = refusalProblems(
+      [{ broker: 1, refusals: refusals.lasting() }],
+      { kind: 'hosts', nodes: [] },
+      {},
+    )
+    expect(problems).toMatchObject([
+      {
+        text: expect.stringContaining('expected 0'),
+        command: expect.stringMatching(/^restart the application/),
+      },
+    ])
+  })
+})
