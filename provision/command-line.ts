@@ -52,6 +52,7 @@ const EXIT_CODE_MEANINGS = [
   ['  1', 'failed'],
   ['  2', 'plan: there are changes to make'],
   ['  3', 'status, doctor, self-test, alert-test: something is wrong'],
+  ['', 'apply, start: a local partition has no leader'],
   ['', 'backup, restore: something is missing; access: no'],
   ['', 'mirror check, status, verify: there is a problem'],
   ['  64', 'wrong command line'],

@@ -27,7 +27,7 @@ export const PARTITIONS_KINDS = {
   },
   'partitions-offline': {
     severity: 'critical',
-    cause: 'their in-sync replicas are down or offline, or no controller has elected one yet.',
+    cause: 'their in-sync replicas are down, offline or empty, or no controller has elected one yet.',
     why: 'clients cannot read or write them.',
     fix: () =>
       say('start the brokers that were in sync; if they run or are lost, see docs/runbooks/alarms.md'),

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { parseProperties } from '../../common/properties/properties-file.ts'
+import { counted } from '../../common/runtime/words.ts'
 import { probeCluster } from '../on-host/cluster-probe.ts'
 import { readClusterState, type ClusterState } from '../on-host/cluster-state.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -70,13 +71,13 @@ export async function waitUntilInSync(
     if (state !== undefined && behind === 0) return result(`${state.partitions} partitions, all in sync`)
     const offline = state?.offline.length ?? 0
     if (performance.now() > deadline)
-      return result(
-        offline > 0
-          ? `${offline} partitions are OFFLINE; doctor names them`
-          : `${behind} partitions are still catching up`,
-      )
+      return result(offline > 0 ? offlineText(offline) : `${behind} partitions are still catching up`)
     await sleep(SYNC_POLL_MS, undefined, { signal: cancel })
   }
+}
+
+function offlineText(count: number): string {
+  return `${counted(count, 'partition')} OFFLINE`
 }
 
 /** Only reads. If nothing was changed, no test record is needed. */
@@ -93,6 +94,7 @@ export async function checkHealth(cluster: LocalCluster, result: (text: string) 
   }
   const lack = await lackOfRoom(cluster, cluster.brokers)
   if (lack !== undefined) throw new ProvisionError(`the brokers run, but accept no records: ${lack}`)
+  if (state.offline.length > 0) return result(offlineText(state.offline.length))
   result(
     `${state.brokers.length} brokers serve ${state.partitions} partitions, ${state.underReplicated.length} behind`,
   )

@@ -16,7 +16,7 @@ import { checkSettings, ensureSettings, hasBucket, listensThere, settingsOf } fr
 import type { DueFile } from './certificates-local.ts'
 import { ensureConsole, pageOf, wantedPage } from './console-local.ts'
 import { withFolderLock } from './folder-lock.ts'
-import { checkHealth } from './health.ts'
+import { checkHealth, stateOf } from './health.ts'
 import { assertCanListen, placeForOthers } from './listen-for-others.ts'
 import {
   CLUSTER_NAME,
@@ -70,6 +70,8 @@ export interface ProvisionLocalResult extends UsersResult {
   /** What this run did, in words. Empty if there was nothing to do. */
   readonly changes: readonly string[]
   readonly brokers: readonly { readonly id: number; readonly port: number; readonly pid: number }[]
+  /** The partitions that have no leader, although all brokers run. Absent if there are none. */
+  readonly offline?: readonly string[]
   /** Measured only before brokers start. */
   readonly diskSyncs: readonly DiskSync[]
 }
@@ -112,6 +114,7 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
     const page = await ensureConsole(cluster, options.progress)
     const ofCompanions = await ensureCompanions(cluster, options.progress)
     const registryPort = await registryPortHere(cluster)
+    const { offline = [] } = (await stateOf(cluster).catch(() => undefined)) ?? {}
     return {
       cluster: CLUSTER_NAME,
       secure: cluster.security !== undefined,
@@ -131,6 +134,7 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
         ...ofCompanions,
       ],
       brokers,
+      ...(offline.length > 0 && { offline }),
       diskSyncs,
     }
   })

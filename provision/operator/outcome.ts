@@ -16,7 +16,7 @@ export const EXIT_CODES = {
   failed: 1,
   /** `plan` would change something. No other verb uses this code, so scripts can rely on it. */
   changes: 2,
-  /** Something is wrong (status, doctor, self-test, alert-test), or was not done on every host (backup). */
+  /** Something is wrong (status, doctor, self-test, alert-test, a local apply or start), or was not done on every host (backup). */
   unwell: 3,
   /** The command line is wrong, and nothing was done (EX_USAGE of sysexits.h). */
   usage: 64,

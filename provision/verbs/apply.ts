@@ -1,5 +1,5 @@
 /** `apply` creates the cluster, or changes only what differs from its description. It also runs if no command is named. */
-import { listed } from '../../common/runtime/words.ts'
+import { counted, listed } from '../../common/runtime/words.ts'
 import { quote } from '../commands/shell.ts'
 import { extraPortsLines } from '../cluster-file/processes.ts'
 import { CONSOLE_UNIT } from '../commands/host-layout.ts'
@@ -52,9 +52,11 @@ export const apply = verb<AcceptUnavailable & Undo>({
     const result = await interruptible((cancel) => provisionLocal({ ...place, cancel }))
     const elapsedMs = Math.round(performance.now() - startedMs)
     const { firstUserText } = await import('./first-user-text.ts')
+    const { offline } = result
+    const text = offline ? describeOffline(offline, result) : describeLocal(result, elapsedMs)
     return {
-      exitCode: EXIT_CODES.done,
-      text: describeLocal(result, elapsedMs) + (await firstUserText(result.firstUser, result.folder, place)),
+      exitCode: offline ? EXIT_CODES.unwell : EXIT_CODES.done,
+      text: text + (await firstUserText(result.firstUser, result.folder, place)),
       json: { ok: true, ...result, changed: result.changes.length, elapsedMs },
     }
   },
@@ -108,6 +110,14 @@ function addedLines({ addedBrokers = [], processes }: ProvisionHostsResult): str
     `New brokers: ${addedBrokers.join(', ')}. They get replicas only of new partitions. To give them their share of the existing ones: ` +
       `npm run provision -- set-brokers ${processes}`,
   ]
+}
+
+function describeOffline(offline: readonly string[], result: ProvisionLocalResult): string {
+  return [
+    `\nThe brokers run, but clients cannot use ${counted(offline.length, 'partition')} without a leader: ${listed(offline, 3)}.`,
+    'For the cause and the fix: npm run provision -- doctor',
+    ...remarkLines(result),
+  ].join('\n')
 }
 
 function describeLocal(result: ProvisionLocalResult, elapsedMs: number): string {

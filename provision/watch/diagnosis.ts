@@ -42,7 +42,7 @@ import { quorumProblems } from './quorum-problems.ts'
 import { quorumState } from './quorum-state.ts'
 import { hasExpiredBetweenNodes, modeInEffect, securityProblems } from './security-problems.ts'
 import { hasEnded, lastSaid, serviceProblems } from './service-problems.ts'
-import { symptomsOnHosts } from './symptoms.ts'
+import { symptomsOnHosts, toolTargetOn } from './symptoms.ts'
 import { throttleProblems } from './throttle-problems.ts'
 import { connectStatusOf } from './workers.ts'
 import { companionProblems, withCompanionCause } from './companions.ts'
@@ -237,7 +237,10 @@ function brokerProblems(facts: ClusterFacts): Problem[] {
     ...extraBrokerProblems(facts),
     ...controllerProblems(image.controller?.brokerId ?? null, [...image.brokers.keys()]),
     ...throttleProblems(image, facts),
-    ...partitionProblems(image, facts),
+    ...partitionProblems(image, facts, {
+      hasBucket: bucketOn(facts) !== undefined,
+      tools: toolTargetOn(facts),
+    }),
   ]
 }
 

@@ -78,10 +78,11 @@ export function diagnoseLocal(facts: LocalFacts): Finding[] {
   const nodes = facts.nodes.map(({ node }) => node)
   const hasTiers = facts.bucket?.nodes.some(({ tieredReplicas }) => tieredReplicas !== undefined)
   const reporters = [{ health: facts.console, nowMs }]
+  const means = { hasBucket: facts.bucket !== undefined, tools: facts.clients ?? 'HOST:9092' }
   const problems = problemsOfChecks({
     'the brokers': () => brokerProblems(facts, place),
     'the partitions': () =>
-      image === undefined ? [] : partitionProblems(image, { nodes, minInsyncReplicas }),
+      image === undefined ? [] : partitionProblems(image, { nodes, minInsyncReplicas }, means),
     'the disk': () =>
       diskProblems(facts).map((problem) => (hasTiers ? { ...problem, ...say(WITH_TIERS) } : problem)),
     'the logs': () => facts.nodes.flatMap(({ node, strays }) => strayProblems(node, strays)),

@@ -1,6 +1,8 @@
 /** Hands the partitions of the quorum's image to the checks of diagnosis/. */
-import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { hasKeptDisk } from '../../broker/metadata/eligible-replicas.ts'
+import type { MetadataImage, PartitionImage } from '../../broker/metadata/image.ts'
 import { isReassigned } from '../../broker/metadata/reassignment.ts'
+import { nounFor } from '../../common/runtime/words.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import {
   countsOf,
@@ -9,7 +11,8 @@ import {
   type PartitionCounts,
   type PartitionFacts,
 } from '../../diagnosis/partition-problems.ts'
-import { say } from '../../diagnosis/steps.ts'
+import { fix, say } from '../../diagnosis/steps.ts'
+import { toolOptions, type ToolTarget } from '../../diagnosis/tool-options.ts'
 import { minInsync } from '../cluster/disruption.ts'
 
 type Counted = Pick<MetadataImage, 'topics' | 'brokerConfigs'>
@@ -27,12 +30,59 @@ export function countPartitions(image: Counted | undefined, facts: Facts): Parti
   )
 }
 
-export function partitionProblems(image: Counted & Pick<MetadataImage, 'brokers'>, facts: Facts): Problem[] {
+/** What the advice for lost replicas depends on. */
+interface Means {
+  readonly hasBucket: boolean
+  readonly tools: ToolTarget
+}
+
+type Watched = Counted & Pick<MetadataImage, 'brokers'>
+
+export function partitionProblems(image: Watched, facts: Facts, means: Means): Problem[] {
   const nodes = facts.nodes.map(({ id }) => id)
+  const emptied = emptiedProblem(image, means)
   return [
-    ...replicaProblems(partitionsOf(image, facts), { nodes, brokers: new Set(image.brokers.keys()) }),
+    ...replicaProblems(partitionsOf(image, facts), { nodes, brokers: new Set(image.brokers.keys()) }).map(
+      (problem) => (problem.kind === 'partitions-offline' && emptied ? { ...problem, ...emptied } : problem),
+    ),
     ...passedOverProblems(image),
   ]
+}
+
+/**
+ * Explains partitions without a leader once waiting or a start cannot help any of them: all their brokers run, and those that had
+ * every record have lost it. So an unclean election for all partitions harms no other, and finds the replica that has most left.
+ */
+function emptiedProblem(
+  { topics, brokers }: Watched,
+  { hasBucket, tools }: Means,
+): Partial<Problem> | undefined {
+  const isEmptied = (
+    topicId: string,
+    { index, replicas, isr, eligible = new Map() }: PartitionImage,
+  ): boolean =>
+    replicas.every((id) => brokers.has(id)) &&
+    isr.every((id) => brokers.get(id)?.missingReplicas.get(topicId)?.has(index)) &&
+    eligible.entries().every(([id, revision]) => !hasKeptDisk(brokers.get(id), revision))
+  const offline = [...topics.values()].flatMap(({ id, partitions }) =>
+    partitions.filter(({ leader }) => leader < 0).map((partition) => ({ id, partition })),
+  )
+  if (!offline.every(({ id, partition }) => isEmptied(id, partition))) return undefined
+  const lost = new Set(
+    offline.flatMap(({ partition: { isr, eligible = [] } }) => [...isr, ...new Map(eligible).keys()]),
+  )
+  const ids = [...lost].toSorted((a, b) => a - b)
+  const who = `${nounFor(ids.length, 'broker')} ${ids.join(', ')}`
+  const putBack = `if you still have the old log directories of ${who}, stop, put them back in place of the new ones, and start: that loses nothing. Otherwise`
+  return {
+    cause: `their in-sync replicas came back empty, on ${who}. No running broker is sure to have all acknowledged records, so none leads.`,
+    ...(hasBucket
+      ? fix`${putBack} restore from the bucket, and run no unclean election. See what the bucket has: [[npm run provision -- restore --check]]; then follow docs/runbooks/restore-from-bucket.md, "All replicas of a partition are lost"`
+      : say(
+          `${putBack} give up the records that only these replicas had, which are all if a partition has no other replica: ` +
+            `kafka-leader-election ${toolOptions(tools)} --election-type unclean --all-topic-partitions`,
+        )),
+  }
 }
 
 /** Once such a replica is back, it takes over or reports its records itself. */
