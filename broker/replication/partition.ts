@@ -643,7 +643,9 @@ export class Partition {
   ): Promise<void> {
     if (this.#takeOver !== undefined) await this.#takenOver()
     if (!this.#isFollowerIn(leaderEpoch)) return
-    this.log.formerEnd = 0
+    // Until the records are copied again, the leader may lose them too.
+    const owedEnd = Math.min(this.log.formerEnd, leader.highWatermark)
+    this.log.formerEnd = owedEnd > this.log.logEndOffset ? owedEnd : 0
     this.followHighWatermark(leader.highWatermark, leaderEpoch)
     const start = Math.min(leader.logStartOffset, this.log.logEndOffset)
     if (start > this.log.logStartOffset) await this.#writes.track(this.log.raiseLogStartOffset(start))

@@ -167,7 +167,7 @@ export class PartitionLog {
   readonly removedFiles: RemovedFiles
   /** The tasks that write `.cleaned` segments. The next start could not tell the files of two apart. */
   readonly rewrites = new SerialQueue(MAX_QUEUED_REWRITES)
-  /** The log ended here before its last records were removed or damaged. A follower copies them again, and sets this to 0. */
+  /** The log ended here before its last records were removed or damaged. It is 0 once a follower has copied them again. */
   formerEnd: number
   /** The quorum or a machine may have gone back, so the leader may have other records in the same epochs. */
   mayShareEpochs = false

@@ -180,7 +180,11 @@ export class RemovalsRun extends Cluster {
         broker.start()
         await world.sleep(between(world.random, 0, 2000))
       }
-      await this.poll(() => turn.every(({ isServing }) => isServing))
+      await this.poll(() => {
+        // No directory of the broker opens, so nothing else would follow the advice.
+        for (const broker of turn) if (!broker.isRunning) this.#removeMarkers(broker)
+        return turn.every(({ isServing }) => isServing)
+      })
       this.#faults += 1
     }
   }
@@ -211,9 +215,7 @@ export class RemovalsRun extends Cluster {
       for (const file of LOG_DIRECTORIES.map((directory) => `${directory}/meta.properties`))
         if (broker.hasOfflineDirectory && !files.exists(file))
           files.open(file, { create: true }).write([Buffer.from('version=1\n')], 0)
-      // A directory that has lost its hidden files starts once the markers of its journal are removed.
-      for (const directory of broker.hasOfflineDirectory ? LOG_DIRECTORIES : [])
-        for (const journal of missingJournals(files, directory)) files.remove(markerOf(journal))
+      this.#removeMarkers(broker)
       broker.start()
       broker.restartIfOffline()
     }
@@ -224,6 +226,13 @@ export class RemovalsRun extends Cluster {
       if (leader === -1 && isr.every((one) => brokers.get(one)?.missingReplicas.has(id)))
         await this.#operator.electUncleanly(name, 0)
     }
+  }
+
+  /** A directory that has lost its hidden files starts once the markers of its journal are removed. */
+  #removeMarkers({ disk, hasOfflineDirectory }: SimulatedBroker): void {
+    const files = disk.of(this.client.process)
+    for (const directory of hasOfflineDirectory ? LOG_DIRECTORIES : [])
+      for (const journal of missingJournals(files, directory)) files.remove(markerOf(journal))
   }
 
   async #check(ledger: Ledger): Promise<void> {

@@ -27,7 +27,7 @@ test.each<[string, Partial<Removal>]>([
   300_000,
 )
 
-test.each([21, 23, 70, 165, 247, 285])(
+test.each([21, 23, 70, 165, 247, 285, 1743792471, 1743792497])(
   'both promises hold with seed %i',
   async (seed) => {
     expect((await new RemovalsRun(seed).run()).violations).toEqual([])
