@@ -229,8 +229,8 @@ export class PartitionBackup implements Chore {
       isFinal ? undefined : this.manifest,
     )
     this.#claimEndsMs = clock.monotonicMs() + CLAIM_LASTS_MS
-    // Followers keep no deleted records. So a gap at a change of leader is no sign of a backup that is failing.
-    this.#noteGap(formerEnd, this.#claim.manifest.endOffset, !isFirst)
+    // Followers keep no deleted records, so a new leader may begin after the bucket's end.
+    this.#noteGap(formerEnd, this.#claim.manifest.endOffset)
     return this.#claim
   }
 
@@ -321,10 +321,10 @@ export class PartitionBackup implements Chore {
     this.#noteGap(next.endOffset, claim.manifest.endOffset)
   }
 
-  #noteGap(from: number, upTo: number, isCounted = true): void {
+  #noteGap(from: number, upTo: number): void {
     const missed = upTo - from
     if (missed <= 0) return
-    if (isCounted) this.#options.totals.missedRecords += missed
+    this.#options.totals.missedRecords += missed
     this.#options.logger.warn({ from, missed }, 'records were deleted before their upload')
   }
 

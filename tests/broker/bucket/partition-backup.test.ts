@@ -210,15 +210,19 @@ describe('records that are deleted before their upload', () => {
     expect([atPoint(), one.totals.missedRecords, await bytesOnDisk(one)]).toEqual([batches, 0, 0])
   })
 
-  test('are uploaded by the next leader if it has them', async () => {
+  test.each([
+    ['are uploaded by the next leader if it has them', 'raiseLogStartOffset', 0],
+    ['are counted by the next leader if it lacks them', 'removeSegmentsBefore', 30],
+  ] as const)('%s', async (_title, remove, missed) => {
     let two!: Replica
     const { atPoint, batches } = await deleted(PLAIN, async (one) => {
       two = await new Replica(ONE_SEGMENT, one).open()
       await two.copy(one)
-      await two.log.raiseLogStartOffset(30)
+      await two.log[remove](30, 'a test')
     })
     await two.lead(3).upload()
-    expect(atPoint()).toEqual(batches)
+    await two.lead(4).upload()
+    expect([atPoint(), two.totals.missedRecords]).toEqual([missed ? 'lacks 0,30' : batches, missed])
   })
 
   test.each<[string, (one: Replica) => unknown]>([
