@@ -82,7 +82,6 @@ export function createDispatch(
     const queueMs = startedMs - (connection.receivedMs?.() ?? startedMs)
     const clientId = decodeClientId(reader, includesVersion(api.flexible, prefix.apiVersion)) ?? ''
     if (!session.admits(api, clientId)) return 'close'
-    session.signs.note(prefix)
     // Before the login, it is unknown whose quotas apply.
     const { isLoggingIn } = session
     const budget = new RequestBudget(session.identity.isBroker)

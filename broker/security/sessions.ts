@@ -16,7 +16,6 @@ import type { Steps } from '../../common/protocol/steps.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
 import { type Access, ANONYMOUS, type Identity } from './access.ts'
 import type { AuditLog } from './audit.ts'
-import { KafkajsSigns } from './kafkajs-signs.ts'
 import { Login, type LoginRules } from './sasl/login.ts'
 import type { Lack, UnsecuredClients } from './unsecured-clients.ts'
 
@@ -110,7 +109,6 @@ export class Session {
   #noteAsSeen: (() => void) | undefined
   /** The name and version of the client's library, if it has sent them. */
   library = ''
-  readonly signs = new KafkajsSigns()
 
   constructor(connection: ClientConnection, rules: ListenerRules | undefined, options: SessionsOptions) {
     this.#connection = connection

@@ -2,15 +2,15 @@
  * Three real brokers. The transaction coordinator is killed at each step of a transaction. The transaction is
  * whole or absent, and its producer continues.
  */
-import { connect } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import { Kafka, logLevel } from 'kafkajs'
 
 import { AddPartitionsToTxn } from '../../common/protocol/apis/add-partitions-to-txn.ts'
 import { AlterPartitionReassignments } from '../../common/protocol/apis/alter-partition-reassignments.ts'
-import { ApiVersions } from '../../common/protocol/apis/api-versions.ts'
 import { ElectLeaders } from '../../common/protocol/apis/elect-leaders.ts'
 import { EndTxn } from '../../common/protocol/apis/end-txn.ts'
 import { DescribeTransactions } from '../../common/protocol/apis/describe-transactions.ts'
+import { Produce } from '../../common/protocol/apis/produce.ts'
 import { errorName } from '../../common/protocol/errors.ts'
 import { TestClient } from '../support/test-client.ts'
 import {
@@ -196,17 +196,15 @@ describe('before transaction version 2, the coordinator moves away and back', ()
     return (await described()).transactionState
   }
 
-  test.each([3, 1])(
-    'a delayed commit of version %i does not end the next transaction, and a repeated one does',
-    async (version) => {
-      const transactionalId = `delayed-${version}`
+  test(
+    'a delayed commit does not end the next transaction, and a repeated one does',
+    async () => {
+      const transactionalId = 'delayed'
       const producer = new TransactionalProducer(used.client, transactionalId)
       await producer.init()
       const { producerId, producerEpoch } = producer.identity
       await coordinateAt(1, transactionalId)
       const old = await TestClient.connect(used.cluster.address(1))
-      // Java before 2.4 begins like this: without its name, and with a correlation id above 0.
-      await old.request(ApiVersions, 2, {})
       await coordinateAt(2, transactionalId)
       await used.client.send(used.cluster.address(2), AddPartitionsToTxn, 3, {
         v3AndBelowTransactionalId: transactionalId,
@@ -216,7 +214,7 @@ describe('before transaction version 2, the coordinator moves away and back', ()
       })
       await coordinateAt(1, transactionalId)
       const request = { transactionalId, producerId, producerEpoch, committed: true }
-      const end = async () => errorName((await old.request(EndTxn, version, request)).errorCode)
+      const end = async () => errorName((await old.request(EndTxn, 3, request)).errorCode)
       expect(await end()).toBe('CONCURRENT_TRANSACTIONS')
       expect(await coordinateAt(1, transactionalId)).toBe('Ongoing')
       expect(await end()).toBe('NONE')
@@ -225,24 +223,31 @@ describe('before transaction version 2, the coordinator moves away and back', ()
     TIMEOUT_MS,
   )
 
-  test.each([
-    ['another broker', 2, false],
-    ['the coordinator', 1, false],
-    ['the coordinator, at the second attempt', 1, true],
-  ])(
-    'kafkajs, which repeats no commit, succeeds if it has started at %s',
-    async (_where, seed, isCut) => {
-      const transactionalId = `kafkajs-${seed}-${isCut}`
+  test.each([false, true])(
+    'kafkajs, which repeats no commit, succeeds. It has lost all connections and its new seed: %s',
+    async (isCut) => {
+      const transactionalId = `kafkajs-${isCut}`
       const topic = transactionalId
       await used.client.createTopic(topic, { assignment: [[1, 2, 3]] })
       await used.client.waitForIsr(topic, 3)
-      let cuts = Number(isCut)
+      const sockets: Socket[] = []
+      let cutAt = Infinity
       const kafka = new Kafka({
-        brokers: [used.cluster.address(seed)],
+        brokers: [used.cluster.address(1)],
         logLevel: logLevel.NOTHING,
         socketFactory: ({ host, port, onConnect }) => {
           const socket = connect({ host, port }, onConnect)
-          if (cuts-- > 0) socket.write = () => socket.emit('end')
+          const write = socket.write.bind(socket)
+          // kafkajs then repeats ApiVersions with a continued correlation id, as Java does, and gets its metadata elsewhere.
+          if (sockets.length === cutAt) socket.destroy(new Error('refused'))
+          const isNewSeed = sockets.length === cutAt + 1
+          sockets.push(socket)
+          socket.write = (request: Buffer) => {
+            if (isNewSeed) return socket.emit('end')
+            if (!isCut || cutAt < Infinity || request.readInt16BE(4) !== Produce.key) return write(request)
+            cutAt = sockets.length
+            return sockets.every((one) => one.emit('end'))
+          }
           return socket
         },
       })

@@ -18,7 +18,7 @@ export function originOf({ session, receivedMs, clock, apiVersion }: RequestCont
   return {
     openedMs: session.openedMs,
     receivedMs: receivedMs?.() ?? clock.monotonicMs(),
-    // That is kafkajs. After a failed EndTxn, its producer takes no further transaction.
-    neverRepeats: apiVersion === 1 && session.library === '' && session.signs.mayBeKafkajs,
+    // That may be kafkajs, whose producer takes no further transaction after a failed EndTxn. Java before 2.4 looks the same.
+    neverRepeats: apiVersion === 1 && session.library === '',
   }
 }
