@@ -1,5 +1,6 @@
 /** From real clients and a real broker to the findings of `doctor`. The broker's clock skips the time between attempts. */
 import { execFileSync } from 'node:child_process'
+import { Kafka, logLevel } from 'kafkajs'
 
 import { ShardedMap } from '../../../broker/metadata/sharded-map.ts'
 import { createAcls } from '../../../client/admin/acls.ts'
@@ -104,6 +105,43 @@ describe('lasting refusals', () => {
           steps: [{ run: 'npm run provision -- apply' }],
         },
       ])
+    },
+    PATIENCE_MS,
+  )
+
+  test(
+    'a producer that is out of order writes again after the advised restart',
+    async () => {
+      const topic = 'stuck'
+      await admin.createTopic(topic, { replicationFactor: 1 })
+      const kafka = new Kafka({
+        brokers: [brokers.address(1)],
+        sasl: { mechanism: 'plain', username: ADMIN.user, password: ADMIN.password },
+        logLevel: logLevel.NOTHING,
+      })
+      const [stuck, restarted] = [kafka.producer({ idempotent: true }), kafka.producer({ idempotent: true })]
+      const recordsOf = (...values: string[]) => ({ topic, messages: values.map((value) => ({ value })) })
+      try {
+        await stuck.connect()
+        // orders refuses a record without a key. kafkajs then also takes back the sequences of the stored batch.
+        const topicMessages = [recordsOf('a', 'b'), { ...recordsOf('no key'), topic: 'orders' }]
+        await expect(stuck.sendBatch({ topicMessages })).rejects.toMatchObject({ type: 'INVALID_RECORD' })
+        expect(await problemsOf(() => stuck.send(recordsOf('c')))).toMatchObject([
+          {
+            text: expect.stringContaining('OUT_OF_ORDER_SEQUENCE_NUMBER'),
+            command: expect.stringMatching(/^restart the application.* send the records again/),
+          },
+        ])
+        await stuck.disconnect()
+        await restarted.connect()
+        expect(await restarted.send(recordsOf('c'))).toMatchObject([{ errorCode: 0, baseOffset: '2' }])
+        skippedMs += 60_000
+        await restarted.send(recordsOf('d'))
+        const symptoms = await readSymptoms([metricsSocketUrl(brokers.folderOf(1), 1)])
+        expect(symptoms).toMatchObject([{ refusals: [] }])
+      } finally {
+        await Promise.all([stuck.disconnect(), restarted.disconnect()])
+      }
     },
     PATIENCE_MS,
   )
