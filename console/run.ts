@@ -10,11 +10,13 @@ import { setFlagsFromString } from 'node:v8'
 import { ConfigError } from '../common/properties/config-error.ts'
 import { asTyped } from '../common/runtime/as-typed.ts'
 import { createLogger, LOG_LEVELS, type Logger } from '../common/runtime/logger.ts'
+import { signToken } from './http/tokens.ts'
 import { readSettingsFile, type Setup } from './settings-file.ts'
 import { FLAGS, refuseBesideFile, setupOf, type Variables } from './variables.ts'
 
 const STOP_TIMEOUT_MS = 5000
 const FOLDER_CHECK_MS = 2000
+const LINK_MS = 3_600_000
 const USAGE = `usage: npm run ui -- --bootstrap-server HOST:PORT [options]
 
 Serves a web UI for any Kafka cluster, until SIGTERM or Ctrl+C. It is read-only, and only this machine can open it.
@@ -112,8 +114,16 @@ async function serve({ settings, secrets }: Setup, logger: Logger, settingsFile?
   setFlagsFromString('--heap-growing-percent=40')
   // While a host's port is taken, there may be only timers, and they do not keep a process alive.
   setInterval(() => {}, 3_600_000)
+  if (url === undefined) return
+  const needsLink =
+    settingsFile === undefined && !settings.web.anonymous && settings.web.accounts.length === 0
+  const token = { use: 'link', who: 'operator', untilMs: Date.now() + LINK_MS } as const
   // Scripts wait for this line.
-  if (url !== undefined) say(`The page of ${settings.name} is at ${url}`)
+  say(`The page of ${settings.name} is at ${url}${needsLink ? `#link=${signToken(secrets.key, token)}` : ''}`)
+  if (needsLink)
+    say(
+      'This link works once. To let in everybody on this machine with your Kafka login, add: --anonymous reader',
+    )
 }
 
 function say(text: string): void {

@@ -105,7 +105,9 @@ export async function setupOf(flags: Flags, all: Variables): Promise<Setup> {
       `It needs the address of a broker. Run: npm run ui -- --bootstrap-server HOST:PORT, or set ${VARIABLE_OF['bootstrap-server']}.`,
     )
   const account = accountOf(variables)
-  const web = webOf(read, variables, account?.name, flags['allow-changes'] ?? !isReadOnly(variables))
+  // Every user of this machine can reach loopback, and must not get the permissions of the console's Kafka login.
+  const isOpen = account === undefined && ('AUTH_TYPE' in variables || !hasCredentials(kafka))
+  const web = webOf(read, variables, account?.name, isOpen, flags['allow-changes'] ?? !isReadOnly(variables))
   return {
     settings: {
       ...DEFAULTS,
@@ -122,10 +124,16 @@ export async function setupOf(flags: Flags, all: Variables): Promise<Setup> {
   }
 }
 
+function hasCredentials(kafka: Readonly<Record<string, string | undefined>>): boolean {
+  const isSecret = (key: string): boolean => /(ssl\.keystore|basic\.auth|bearer\.auth)\./.test(key)
+  return /sasl/i.test(kafka['security.protocol'] ?? '') || Object.keys(kafka).some(isSecret)
+}
+
 function webOf(
   read: (flag: keyof typeof VARIABLE_OF) => Given | undefined,
   variables: Variables,
   account: string | undefined,
+  isOpen: boolean,
   allowChanges: boolean,
 ): WebSettings {
   const [port, place, role] = [read('port'), read('path'), read('anonymous')]
@@ -150,7 +158,7 @@ function webOf(
       orAnyPort: port === undefined && isLoopback(host),
       path: place && (pathOf(place.text) ?? place.refuse('It must be a path such as /kafka.')),
       names,
-      anonymous: asked ?? (account === undefined && isLoopback(host) ? 'administrator' : undefined),
+      anonymous: asked ?? (isOpen && isLoopback(host) ? 'administrator' : undefined),
       tls: tlsOf(variables),
     }),
   }

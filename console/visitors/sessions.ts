@@ -136,7 +136,10 @@ export class Sessions {
     if (token === undefined || this.#spent.has(link))
       throw new Refusal(
         'login',
-        'This link was used already, is too old, or is for another cluster. For a new link, run: npm run provision -- ui',
+        'This link was used already, is too old, or is for another cluster. For a new link, ' +
+          (this.#context.settings.place === 'other'
+            ? 'start the console again.'
+            : 'run: npm run provision -- ui'),
       )
     this.#spent.add('link', link, token.untilMs)
     return this.#ticket('link', token.who)

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 import type { Failure } from '../../console/api/call.ts'
-import { getSession } from '../../console/api/session.ts'
+import { getSession, logIn } from '../../console/api/session.ts'
 import { ADDRESS_FILE } from '../../console/settings.ts'
 import { consoleProcess } from '../support/console-process.ts'
 import { freePorts } from '../support/free-ports.ts'
@@ -46,6 +46,32 @@ test('the console that a local cluster advises for Prometheus serves the metrics
   } finally {
     child.kill('SIGTERM')
     await child
+  }
+})
+
+test('with a Kafka login, only the printed link lets anybody in, and only once', async () => {
+  const file = newPath('client.properties')
+  const jaas = 'org.apache.kafka.common.security.plain.PlainLoginModule required username=ann password=pw;'
+  writeFileSync(file, `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${jaas}`)
+  const args = [
+    '--bootstrap-server',
+    `127.0.0.1:${await freePorts(1)}`,
+    '--command-config',
+    file,
+    '--port',
+    '0',
+  ]
+  const [closed, open] = [consoleProcess(args), consoleProcess([...args, '--anonymous', 'reader'])]
+  try {
+    const web = await closed.client()
+    expect(await web.call(getSession, {})).toMatchObject({ visitor: null })
+    const link = new URL(web.url).hash.replace('#link=', '')
+    expect(await web.call(logIn, { link })).toMatchObject({ visitor: { role: 'administrator' } })
+    await expect((await closed.client()).call(logIn, { link })).rejects.toThrow('start the console again')
+    expect(await (await open.client()).call(getSession, {})).toMatchObject({ visitor: { role: 'reader' } })
+  } finally {
+    for (const { child } of [closed, open]) child.kill('SIGTERM')
+    await Promise.all([closed.child, open.child])
   }
 })
 

@@ -68,6 +68,16 @@ test('variables give the settings, and options count before them', async () => {
   })
 })
 
+test.each([
+  [{ KAFKA_CLUSTERS_0_PROPERTIES_SECURITY_PROTOCOL: 'sasl_ssl' }, undefined],
+  [{ KAFKA_CLUSTERS_0_PROPERTIES_SSL_KEYSTORE_LOCATION: '/ann.p12' }, undefined],
+  [{ KAFKA_CLUSTERS_0_SCHEMAREGISTRYAUTH_USERNAME: 'ann' }, undefined],
+  [{ KAFKA_CLUSTERS_0_PROPERTIES_SECURITY_PROTOCOL: 'SSL' }, 'administrator'],
+  [{ KAFKA_CLUSTERS_0_PROPERTIES_SECURITY_PROTOCOL: 'SASL_SSL', AUTH_TYPE: 'DISABLED' }, 'administrator'],
+])("with %j, the machine's other users get the role %s", async (variables, role) => {
+  expect((await setup(variables)).settings.web.anonymous).toBe(role)
+})
+
 test('with a login form, there is an administrator and no anonymous visitor', async () => {
   const { settings, secrets } = await setup(ACCOUNT)
   expect([settings.web.accounts, settings.web.anonymous]).toEqual([

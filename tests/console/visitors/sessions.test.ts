@@ -132,7 +132,7 @@ test('a link makes an administrator once, also across a restart, and no other to
   expect((await web.call(logIn, { link })).visitor).toEqual({ name: 'root@desk', role: 'administrator' })
   await web.restart()
   const refuses = (text: string) =>
-    expect(web.visitor().call(logIn, { link: text })).rejects.toThrow('npm run provision -- ui')
+    expect(web.visitor().call(logIn, { link: text })).rejects.toThrow('For a new link')
   for (const text of [link, `${link}.`, web.token('command'), (await start()).token('link'), 'x'])
     await refuses(text)
   clock.jump(300_001)
