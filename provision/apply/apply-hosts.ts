@@ -37,6 +37,7 @@ import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
 import { plannedMode, processesOf } from '../plan/plan.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 import { wantedCompanions } from '../steps/companions/list.ts'
+import { refuseLockedOutTokens } from './shared-users.ts'
 import { unreachableIssuers } from '../steps/oauth-keys.ts'
 import { syncLines, type DiskSync } from '../plan/disk-sync.ts'
 import { diskSyncsOf, knownSyncs } from '../steps/disk-syncs.ts'
@@ -134,6 +135,7 @@ export async function provisionHosts(
       )
       if (look.view === undefined && hosts.length < all.length)
         throw new ProvisionError('a new cluster needs all of its hosts. Nothing was changed.')
+      refuseLockedOutTokens(look, settingsOf(target))
       const risks = risksOf(hosts, look, settingsOf(target), back)
       for (const risk of risks) options.progress.line(`  ${riskLine(risk)}`)
       const deletedUsers = await deletedUsersOn(hosts[0]!, settingsOf(target), look.view?.image)

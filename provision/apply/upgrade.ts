@@ -28,6 +28,7 @@ import { whileNamed } from './release-meant.ts'
 import type { RollOptions } from './roll.ts'
 import { defaultText, differingKeys } from '../plan/settings-in-effect.ts'
 import { KIT_BEFORE, TOO_OLD_PAGE, UPGRADE_WITH_STOP } from '../release/versions.ts'
+import { refuseLockedOutTokens } from './shared-users.ts'
 import { returnLeaderships } from './start-and-stop.ts'
 import type { ServiceChange, ServiceStart, ReleasedHost } from '../steps/services.ts'
 import { textsOn } from '../steps/settings.ts'
@@ -57,6 +58,7 @@ export function upgradeHosts(
       if (notes.stopsBrokers) refuseStop(options)
       const hosts = await run.plannedHosts(nodes, target)
       const found = await lookAtAll(hosts, settingsOf(target), roll)
+      refuseLockedOutTokens(found, settingsOf(target))
       const look = notes.stopsBrokers ? withStop(hosts, found) : found
       // An old cluster may be stopped, and unable to start before it is upgraded.
       const hasQuorum = look.stopsAll ? look.view?.image : look.view

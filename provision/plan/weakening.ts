@@ -61,6 +61,7 @@ const OF_BROKERS = [
   ['authorizer.class.name', 'weakens-security', ends],
   ['allow.everyone.if.no.acl.found', 'weakens-security', turnsOn],
   ['super.users', 'weakens-security', gains],
+  ['sasl.oauthbearer.shared.users', 'weakens-security', gains],
   ['sasl.enabled.mechanisms', 'weakens-security', gains],
   ['ssl.enabled.protocols', 'weakens-security', gains],
   ['ssl.endpoint.identification.algorithm', 'weakens-security', ends],

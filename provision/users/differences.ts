@@ -6,6 +6,7 @@ import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 
 import type { MetadataImage, TopicImage } from '../../broker/metadata/image.ts'
+import { SHARED_USERS_SETTING } from '../../broker/security/sasl/issuers.ts'
 import type { Acl } from '../../common/protocol/acl-codes.ts'
 import type { AdminRequest } from '../on-host/users.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
@@ -313,8 +314,12 @@ function userRemarks(file: UsersFile, image: MetadataImage | undefined, copied: 
         remarks.push(`user ${name} is not in ${fileName}, but has ${has.join(' and ')}. ${remove}`)
     } else if (!usesPassword(user)) {
       const remove = 'To end that, run remove-user and then add-user'
+      const tokens =
+        user.login === 'oauth' ? `, and its tokens work only if ${SHARED_USERS_SETTING} lists it` : ''
       if (hasPassword)
-        remarks.push(`user ${name} has login: ${user.login}, but an old password still works. ${remove}`)
+        remarks.push(
+          `user ${name} has login: ${user.login}, but an old password still works${tokens}. ${remove}`,
+        )
     } else if (!hasPassword) {
       remarks.push(lacksPassword(name))
     }

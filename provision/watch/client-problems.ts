@@ -130,6 +130,15 @@ const MISTAKES: readonly Mistake[] = [
     command: () =>
       say('if the user should have access, add it or its team to users or teams in cluster.yaml, and apply'),
   },
+  {
+    kind: 'client-login-fails',
+    said: /^login failed: the user .* has a password, so a token/,
+    cause: 'the token is valid, but its name belongs to a user with a password.',
+    command: () =>
+      say(
+        'if both are the same user, delete the password, or add the name to the setting sasl.oauthbearer.shared.users',
+      ),
+  },
   { kind: 'client-login-fails', said: /^login failed: ./ },
 ]
 

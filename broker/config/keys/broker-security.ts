@@ -89,6 +89,11 @@ export const RIGHTS_KEYS = {
     default: '',
     doc: 'The value org.apache.kafka.metadata.authorizer.StandardAuthorizer turns ACLs on. The older name kafka.security.authorizer.AclAuthorizer means the same. Without this setting, every client may do everything.',
   },
+  'sasl.oauthbearer.shared.users': {
+    type: 'list',
+    default: [],
+    doc: 'Users with a password who may also log in with an OAuth token, or * for all. With an authorizer, the broker refuses a token that names any other user with a password.',
+  },
   'super.users': {
     type: 'string',
     default: '',

@@ -5,6 +5,7 @@ import type { Naming } from '../../../common/security/token-names.ts'
 export const ISSUERS_SETTING = 'sasl.oauthbearer.issuers'
 /** Not a key of the entries, because release 0.6 refuses an entry with a key that it does not know. */
 export const LOGIN_CLIENTS_SETTING = 'sasl.oauthbearer.login.clients'
+export const SHARED_USERS_SETTING = 'sasl.oauthbearer.shared.users'
 
 export interface Issuer extends Naming {
   readonly issuer: string
@@ -60,6 +61,11 @@ export function issuerProblem(all: readonly Issuer[], index: number): [keyof Iss
   return jwksUrl === undefined
     ? ['issuer', 'must be an https:// URL, unless jwksUrl names the keys']
     : ['jwksUrl', 'must be an https:// or file:/// URL without a password, because brokers trust those keys']
+}
+
+/** Whether this value of the setting lets a token name the user, although the user has a password. */
+export function isShared(user: string, sharedUsers: readonly string[]): boolean {
+  return sharedUsers.includes(user) || sharedUsers.includes('*')
 }
 
 /** Plain HTTP is safe only if it does not leave the broker's machine. */

@@ -23,7 +23,7 @@ import { decodeText } from '../../../common/runtime/text-file.ts'
 import { claimsText, namesIn } from '../../../common/security/token-names.ts'
 import { type Files, replaceFile } from '../../storage/files.ts'
 import type { Identity } from '../access.ts'
-import { isSafeUrl, ISSUERS_SETTING, type Issuer } from './issuers.ts'
+import { isSafeUrl, ISSUERS_SETTING, type Issuer, SHARED_USERS_SETTING } from './issuers.ts'
 import {
   checkAuthorizationId,
   LoginError,
@@ -55,9 +55,11 @@ export interface TokenRules {
   readonly userClaim: string
   readonly clockSkewSeconds: number
   readonly clock: Clock
+  /** Whether the name belongs to a user with a password, whose permissions a token must not get. */
+  readonly isTaken?: (user: string) => boolean
 }
 
-export interface IssuersRules extends Pick<TokenRules, 'clockSkewSeconds' | 'clock'> {
+export interface IssuersRules extends Pick<TokenRules, 'clockSkewSeconds' | 'clock' | 'isTaken'> {
   readonly issuers: readonly (Issuer & Pick<TokenRules, 'keyOf'>)[]
   /** The audiences that are clients with which people log in, each after its issuer's prefix. */
   readonly loginClients: readonly string[]
@@ -78,12 +80,19 @@ export function oauthBearer(rules: TokenRules): Step {
         'the token has the claim aud, but sasl.oauthbearer.expected.audience is not set',
         user,
       )
+    if (rules.isTaken?.(user)) throw takenName(user)
     return proofOf({ user, provenBy: 'oauth', isBroker: false }, claims, rules)
   })
 }
 
 /** The token's claim `iss` selects one issuer, and only that issuer's keys can verify it. */
-export function oauthBearerOfIssuers({ issuers, loginClients, isKnown, ...timing }: IssuersRules): Step {
+export function oauthBearerOfIssuers({
+  issuers,
+  loginClients,
+  isKnown,
+  isTaken,
+  ...timing
+}: IssuersRules): Step {
   return stepOf(async (token) => {
     const { iss, aud } = unverified(token)
     const entry = issuers.find(({ issuer }) => issuer === iss)
@@ -104,12 +113,21 @@ export function oauthBearerOfIssuers({ issuers, loginClients, isKnown, ...timing
       prefix !== '' || !issuers.some((other) => other !== entry && name.startsWith(other.prefix))
     const { user } = names
     if (!isOwn(user)) throw new LoginError("the user's name has the prefix of another issuer", user)
+    if (prefix === '' && isTaken?.(user)) throw takenName(user)
     const identity: Identity = { user, teams: names.teams.filter(isOwn), provenBy: 'oauth', isBroker: false }
     // Some issuers give anybody a token for any audience. The ACLs of `User:*` are not meant for them.
     if (!isKnown(identity))
       throw new LoginError(`no ACL names User:${user} or a team. ${claimsText(claims, names, entry)}`, user)
     return proofOf(identity, claims, timing)
   })
+}
+
+function takenName(user: string): LoginError {
+  return new LoginError(
+    `the user ${user} has a password, so a token cannot have that name. If both are the same user, delete the password, ` +
+      `or add the name to the brokers' setting ${SHARED_USERS_SETTING}`,
+    user,
+  )
 }
 
 /** A provider may put a client's id into `aud` of tokens for other applications. Keycloak does so by default. */

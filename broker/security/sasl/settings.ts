@@ -10,10 +10,17 @@ import type { Logger } from '../../../common/runtime/logger.ts'
 import { type Files, nodeFiles } from '../../storage/files.ts'
 import type { Identity } from '../access.ts'
 import type { AuditLog } from '../audit.ts'
+import { hasAuthorizer } from '../authorizer.ts'
 import { isScramMechanism, SCRAM_MECHANISMS } from '../../../common/security/scram.ts'
 import { LoginLimits } from '../login-limits.ts'
 import { logIn, type PasswordLogin } from '../../../common/security/log-in.ts'
-import { ISSUERS_SETTING, LOGIN_CLIENTS_SETTING, parseIssuers } from './issuers.ts'
+import {
+  isShared,
+  ISSUERS_SETTING,
+  LOGIN_CLIENTS_SETTING,
+  parseIssuers,
+  SHARED_USERS_SETTING,
+} from './issuers.ts'
 import { jaasOptions } from './jaas.ts'
 import type { LoginRules, Mechanism } from './login.ts'
 import type { Step } from './mechanism.ts'
@@ -92,9 +99,7 @@ export class SaslSettings {
   /** A listener with its own list of users takes the cluster's users only if SCRAM would let them in anyway. */
   #plain(listener: string): Step {
     const { config, logger } = this.#options
-    const listed = new Map<string, string>()
-    for (const [option, password] of jaasOptions(config, listener, 'PLAIN'))
-      if (option.startsWith(JAAS_USER)) listed.set(option.slice(JAAS_USER.length), password)
+    const listed = listedUsers(config, listener)
     const users = [...listed].filter(([, password]) => /^\$\{.+\}$/.test(password)).map(([user]) => user)
     if (users.length > 0) {
       logger.warn(
@@ -111,6 +116,7 @@ export class SaslSettings {
     const settings = config.ofListener(listener, 'OAUTHBEARER')
     const { oauthBearer, oauthBearerOfIssuers, ProviderKeys } = await import('./oauth-bearer.ts')
     const timing = { clock, clockSkewSeconds: settings.get('sasl.oauthbearer.clock.skew.seconds') }
+    const isTaken = this.#takenNames()
     const list = settings.get(ISSUERS_SETTING)
     if (list) {
       const issuers = parseIssuers(settings.nameOf(ISSUERS_SETTING), list).map((entry) => {
@@ -122,7 +128,7 @@ export class SaslSettings {
         }
       })
       const loginClients = settings.get(LOGIN_CLIENTS_SETTING) ?? []
-      return oauthBearerOfIssuers({ issuers, loginClients, isKnown, ...timing })
+      return oauthBearerOfIssuers({ issuers, loginClients, isKnown, isTaken, ...timing })
     }
     const url = URL.parse(settings.get('sasl.oauthbearer.jwks.endpoint.url') ?? '')
     if (url === null || !['https:', 'http:', 'file:'].includes(url.protocol)) {
@@ -136,8 +142,23 @@ export class SaslSettings {
       issuer: settings.get('sasl.oauthbearer.expected.issuer'),
       audiences: settings.get('sasl.oauthbearer.expected.audience') ?? [],
       userClaim: settings.get('sasl.oauthbearer.sub.claim.name'),
+      isTaken,
       ...timing,
     })
+  }
+
+  /** Permissions belong to a name on all listeners, so the passwords of all of them count. */
+  #takenNames(): (user: string) => boolean {
+    const { config, metadata } = this.#options
+    if (!hasAuthorizer(config)) return () => false
+    const listed = config.listeners
+      .filter(({ securityProtocol }) => usesSasl(securityProtocol))
+      .filter(({ name }) => config.ofListener(name).get('sasl.enabled.mechanisms').includes('PLAIN'))
+      .flatMap(({ name }) => [...listedUsers(config, name).keys()])
+    const configured = new Set([...listed, this.#brokers?.user])
+    return (user) =>
+      (configured.has(user) || metadata.image.credentials.has(user)) &&
+      !isShared(user, config.get(SHARED_USERS_SETTING))
   }
 
   #keysAt(url: URL, listener: string, settings: SettingsOfListener): ProviderKeysOptions {
@@ -154,6 +175,14 @@ export class SaslSettings {
       copy: url.protocol === 'file:' ? undefined : { files, path },
     }
   }
+}
+
+/** The passwords of PLAIN in the JAAS options, by user. */
+function listedUsers(config: Config, listener: string): Map<string, string> {
+  const listed = new Map<string, string>()
+  for (const [option, password] of jaasOptions(config, listener, 'PLAIN'))
+    if (option.startsWith(JAAS_USER)) listed.set(option.slice(JAAS_USER.length), password)
+  return listed
 }
 
 function loginOfBrokers(config: Config): PasswordLogin | undefined {

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { openSync, readFileSync, writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { OPERATION_CODES } from '../../../common/protocol/acl-codes.ts'
+import { AlterUserScramCredentials } from '../../../common/protocol/apis/alter-user-scram-credentials.ts'
 import { CreateAcls } from '../../../common/protocol/apis/create-acls.ts'
 import { CreateDelegationToken } from '../../../common/protocol/apis/create-delegation-token.ts'
 import { ExpireDelegationToken } from '../../../common/protocol/apis/expire-delegation-token.ts'
@@ -14,6 +15,7 @@ import { SaslHandshake } from '../../../common/protocol/apis/sasl-handshake.ts'
 import { errorName } from '../../../common/protocol/errors.ts'
 import { createLogger } from '../../../common/runtime/logger.ts'
 import { type ClientLogin, type PasswordLogin, runMechanism } from '../../../common/security/log-in.ts'
+import { SCRAM_MECHANISMS } from '../../../common/security/scram.ts'
 import { Security } from '../../../broker/security/security.ts'
 import { parseUnsecuredClients, UNSECURED_CLIENTS_FILE } from '../../../broker/security/unsecured-clients.ts'
 import { testAuthority, tlsSettings } from '../../support/certificates.ts'
@@ -34,7 +36,7 @@ const authority = await testAuthority()
 const leaf = await authority.issue('broker')
 const tls = { ca: leaf.ca }
 const provider = identityProvider()
-const TOKENS = { valid: provider.token({ sub: SHOP.user }), expired: provider.token({ exp: 1e9 }) }
+const TOKENS = { valid: provider.token({ sub: 'robot' }), expired: provider.token({ exp: 1e9 }) }
 const secrets = [
   PLANTED,
   ADMIN.password,
@@ -60,6 +62,7 @@ beforeAll(async () => {
       'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER',
       'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(jwksFile).href,
       'sasl.oauthbearer.expected.audience': AUDIENCE,
+      'sasl.oauthbearer.shared.users': 'both',
       'delegation.token.secret.key': PLANTED,
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
       'super.users': 'User:admin;User:broker;User:reader',
@@ -117,8 +120,10 @@ describe.each<ClientLogin>([
   { ...SHOP, mechanism: 'PLAIN' },
   { mechanism: 'OAUTHBEARER', token: TOKENS.valid },
 ])('$mechanism', (login) => {
+  const principal = `User:${'user' in login ? login.user : 'robot'}`
+
   test('gives the connection its user', async () => {
-    expect(await principalOf(await connect(login))).toBe(`User:${SHOP.user}`)
+    expect(await principalOf(await connect(login))).toBe(principal)
     expect(await logged('login succeeded', login.mechanism)).toMatchObject({
       part: 'audit',
       client: '127.0.0.1',
@@ -132,7 +137,30 @@ describe.each<ClientLogin>([
       client.sendBytes(framed(message))
       return String(await client.nextFrame())
     })
-    expect(await principalOf(client)).toBe(`User:${SHOP.user}`)
+    expect(await principalOf(client)).toBe(principal)
+  })
+})
+
+describe('a token with the name of a user who has a password', () => {
+  const as = (sub: string) => connect({ mechanism: 'OAUTHBEARER', token: provider.token({ sub }) })
+  const refusal = {
+    code: 58,
+    text: expect.stringMatching(/has a password.* delete the password.*shared.users/),
+  }
+
+  test('of the JAAS options is refused', () => expect(as(ADMIN.user)).rejects.toMatchObject(refusal))
+
+  test('is refused until the password is deleted', async () => {
+    await admin.setPassword('moved', SHOP.password)
+    await expect(as('moved')).rejects.toMatchObject(refusal)
+    const deletions = [{ name: 'moved', mechanism: SCRAM_MECHANISMS['SCRAM-SHA-512'].code }]
+    await (await connect(ADMIN)).request(AlterUserScramCredentials, 0, { deletions, upsertions: [] })
+    expect(await principalOf(await as('moved'))).toBe('User:moved')
+  })
+
+  test('counts if the name is shared', async () => {
+    await admin.setPassword('both', SHOP.password)
+    expect(await principalOf(await as('both'))).toBe('User:both')
   })
 })
 

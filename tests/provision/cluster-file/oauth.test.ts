@@ -1,9 +1,12 @@
 /** From `oauth`, `teams` and `proxy` in cluster.yaml to the settings of brokers and consoles, and to ACLs. */
+import { loadConfig } from '../../../broker/config/config.ts'
 import { parseIssuers } from '../../../broker/security/sasl/issuers.ts'
+import { refuseLockedOutTokens } from '../../../provision/apply/shared-users.ts'
 import { parseClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
 import { signOnOf, toolsLoginOf } from '../../../provision/cluster-file/oauth.ts'
 import { weakenedBy, desiredConsole } from '../../../provision/plan/console.ts'
 import { securityProperties } from '../../../provision/plan/security.ts'
+import { switchTo } from '../../../provision/steps/release.ts'
 import { differencesFrom, remarksOn } from '../../../provision/users/differences.ts'
 import { wantedTeamAcls } from '../../../provision/users/rights.ts'
 import { exampleOf } from '../../support/sign-on-manual.ts'
@@ -111,4 +114,33 @@ test('apply grants the permissions of teams, revokes those of a team that is lef
   expect(remarksOn(FILE, image, true)).toEqual([
     'team sso:jobs has rules from kafka-acls: deny write Topic:secrets',
   ])
+})
+
+describe('a user with login: oauth and an old password', () => {
+  const lines = `oauth: [{ ${PODS}, prefix: '' }, { ${PEOPLE}, audience: a }]
+users: { shop: { login: oauth }, job: { login: oauth }, 'sso:ann': { login: oauth }, admin: {} }\n`
+  const image = {
+    acls: new Map(),
+    credentials: new Map(['shop', 'sso:ann', 'admin'].map((name) => [name, {}])),
+  }
+  const upgrade = (present: string | undefined, more = ''): void => {
+    const changes = [{ pending: switchTo({} as never, 'new', present, 'next') }]
+    refuseLockedOutTokens({ changes, view: { image } } as never, parse(lines + more))
+  }
+
+  test('stops a change of release until the printed line is in cluster.yaml', () => {
+    const line = 'sasl.oauthbearer.shared.users: shop'
+    expect(() => upgrade('old')).toThrow(new RegExp(`the tokens of shop, because .*\\n${line}$`))
+    const edit = `broker:\n  settings:\n    ${line}`
+    expect(() => upgrade('old', edit)).not.toThrow()
+    expect(
+      loadConfig({
+        'node.id': '1',
+        'quorum.connect': 'embedded:/unused',
+        ...parse(lines + edit).broker.settings,
+      }).get('sasl.oauthbearer.shared.users'),
+    ).toEqual(['shop'])
+  })
+
+  test('does not stop the installation of a host', () => expect(() => upgrade(undefined)).not.toThrow())
 })

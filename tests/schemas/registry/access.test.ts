@@ -29,6 +29,7 @@ const brokers = new InProcessCluster(newPath('cluster'), {
   'sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
   'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(jwks).href,
   'sasl.oauthbearer.expected.audience': AUDIENCE,
+  'sasl.oauthbearer.shared.users': '*',
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
 })
 let registry: RunningRegistry

@@ -133,6 +133,7 @@ const WRONG = [
   ['Ask for the scope email', person({ groups: ['a'], auth_time: 1e9, email: undefined })],
   ['prefix of another issuer', pod({ sub: 'sso:robot' })],
   ['no ACL names User:sso:admin or a team', person({ sub: 'admin', email: undefined })],
+  ['the user admin has a password', pod({ sub: 'admin' })],
   ['no ACL names User:* or a team', pod({ sub: '*' })],
   [
     'The claim groups gives the teams sso:c. The token has these claims: aud, email',
