@@ -1,6 +1,6 @@
 /** kafka-streams-application-reset: lets an application of Kafka Streams process its input again. */
 import { KafkaError } from '../../common/protocol/errors.ts'
-import { describeGroup, removeGroupMembers } from '../../client/admin/groups.ts'
+import { describeGroup, listGroupOffsets, removeGroupMembers } from '../../client/admin/groups.ts'
 import { listTopics } from '../../client/admin/topics.ts'
 import { allChecked } from '../../client/errors.ts'
 import { clientProperties, connect } from '../connect.ts'
@@ -42,9 +42,12 @@ export const tool = defineTool({
     const names = (await listTopics(cluster)).filter(({ isInternal }) => !isInternal).map(({ name }) => name)
     const session = { given, terminal, cluster, applicationId, allTopics: inHashOrder(names, stringHash) }
 
+    const offsets = await listGroupOffsets(cluster, applicationId).catch((error: unknown) => {
+      throw carried(error)
+    })
     // A wrong --internal-topics must not leave new offsets beside old state.
-    const internalTopics = await topicsToDelete(session)
-    await checkInputs(session, internalTopics)
+    const internalTopics = await topicsToDelete(session, offsets)
+    await checkInputs(session, internalTopics, offsets)
     await emptyGroup(session)
     if (given.has('dry-run'))
       terminal.out(

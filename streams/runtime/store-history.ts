@@ -114,7 +114,7 @@ export class StoreHistory {
     return (offset, hasProcessed) => {
       const listed = own + absent.map(([id, [steps]]) => id + (hasProcessed ? MISSED : steps)).join('')
       return [
-        [STEPS + listed, listed + changed === '' ? -1 : offset],
+        [STEPS + listed, offset],
         [CHANGED + changed, changed === '' ? -1 : offset],
         [BEGAN_AT, beganAt || -1],
         [NO_LASTING_STATE, isTransient ? offset : -1],

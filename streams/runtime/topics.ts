@@ -15,7 +15,13 @@ import {
 } from '../../client/api.ts'
 import { StreamsError } from '../errors.ts'
 import { CAPTURED_TOPIC_OPTIONS } from '../reset-advice.ts'
-import { decodeMetadata, formatMark, type OffsetMetadata, shapeMark } from '../tasks/offset-metadata.ts'
+import {
+  decodeMetadata,
+  formatMark,
+  type OffsetMetadata,
+  ownTopicsOf,
+  shapeMark,
+} from '../tasks/offset-metadata.ts'
 import {
   changelogName,
   rowsTopicOf,
@@ -302,8 +308,10 @@ export class Topics {
     const inputs = this.sources.filter((topic) => !this.repartitions.includes(topic))
     const commands = [this.#offsetsCommand(inputs, '--to-datetime TIME')]
     if (this.repartitions.length > 0) commands.push(this.#offsetsCommand(this.repartitions, '--to-latest'))
+    // Without offsets, the reset tool cannot tell these from the topics of an application with a longer id.
+    const internal = [...this.repartitions, ...this.changelogs.keys()].filter((one) => !missing.includes(one))
     throw new StreamsError(
-      `Group ${applicationId} has no offsets, but its stores have state. The offsets have expired or were deleted, so records would count twice. To keep the state, and continue from the TIME of the last stop: ${commands.join('; ')}\n${this.resetAdvice}`,
+      `Group ${applicationId} has no offsets, but its stores have state. The offsets have expired or were deleted, so records would count twice. To keep the state, and continue from the TIME of the last stop: ${commands.join('; ')}\n${this.resetAdvice} --internal-topics ${internal.join()}`,
     )
   }
 
@@ -357,16 +365,17 @@ export class Topics {
         `Topic ${lost} was deleted, and it had the state of store ${this.changelogs.get(lost)!.name}. To continue with an empty store, give the store a new name. ${this.resetAdvice}`,
       )
     const unused: string[] = []
-    for (const topic of await this.#unusedTopics())
+    for (const topic of await this.#unusedTopics(offsets))
       if (!missing.includes(topic) && (await this.#hasUnread(topic, offsets))) unused.push(topic)
     const stores = missing.flatMap((topic) => this.changelogs.get(topic)?.name ?? [])
     if (unused.length === 0) return undefined
     return `${stores.length > 0 ? `Store ${stores.join(', ')}` : `Topic ${missing.join(', ')}`} would start empty, and nothing would read ${unused.join(', ')}. To keep a changelog, give its store the name in that topic.${joinAdvice(unused)} To empty a repartition topic, let the former topology catch up.`
   }
 
-  /** The topics of application shop-v2 look like topics of application shop. */
-  async #unusedTopics(): Promise<string[]> {
+  /** The topics of application shop-v2 look like topics of application shop. Only the offsets of shop show which are its own. */
+  async #unusedTopics(offsets: readonly GroupOffset[]): Promise<string[]> {
     const prefix = `${this.#settings.applicationId}-`
+    const isOwn = ownTopicsOf(this.#settings.applicationId, offsets)
     const others = (await listGroups(this.#cluster))
       .map(({ groupId }) => `${groupId}-`)
       .filter((other) => other.length > prefix.length)
@@ -378,7 +387,7 @@ export class Topics {
           /-(changelog|repartition|subscription-(registration|response)(-\d+)?-topic)$/i.test(name) &&
           !this.#ids.has(name),
       )
-      .filter((name) => !others.some((other) => name.startsWith(other)))
+      .filter((name) => isOwn(name) || !others.some((other) => name.startsWith(other)))
   }
 
   async #create(names: readonly string[], counts: ReadonlyMap<string, number>): Promise<void> {

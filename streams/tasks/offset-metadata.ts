@@ -27,8 +27,29 @@ export const CAPTURED_FROM = '@first'
 
 /** A changelog does not show the size of its windows. This short mark does, also to a process without the store's file. */
 export function shapeMark({ name, shape }: StorePlan): [name: string, value: number] {
-  const hashOf = (text: string): Buffer => createHash('sha256').update(text).digest()
-  return [`#${hashOf(name).toString('base64', 0, 6)}`, hashOf(shape).readUInt32BE()]
+  return [shapeMarkName(name), hashOf(shape).readUInt32BE()]
+}
+
+/** Whether the offsets show that an internal topic is the application's. The mark of a shape outlasts its store. */
+export function ownTopicsOf(
+  applicationId: string,
+  offsets: readonly { readonly topic: string; readonly metadata: string }[],
+): (topic: string) => boolean {
+  const names = new Set(
+    offsets.flatMap(({ metadata }) => decodeMetadata(metadata)?.marks.map(([name]) => name) ?? []),
+  )
+  return (topic) => {
+    const [, store] = /^(.*)-changelog$/.exec(topic.slice(applicationId.length + 1)) ?? []
+    return store === undefined ? offsets.some((one) => one.topic === topic) : names.has(shapeMarkName(store))
+  }
+}
+
+function shapeMarkName(store: string): string {
+  return `#${hashOf(store).toString('base64', 0, 6)}`
+}
+
+function hashOf(text: string): Buffer {
+  return createHash('sha256').update(text).digest()
 }
 
 /** Two digits, for the serdes of keys and values. The bytes of a long are also the bytes of some double. */

@@ -1,38 +1,78 @@
-/** Finds and deletes an application's changelogs and repartition topics. Only their names say who owns them. */
-import { isConsumerGroup, listGroups } from '../../../client/admin/groups.ts'
+/** Finds and deletes an application's changelogs and repartition topics. */
+import { type GroupOffset, isConsumerGroup, listGroups } from '../../../client/admin/groups.ts'
 import { deleteTopics } from '../../../client/admin/topic-changes.ts'
+import { decodeMetadata, ownTopicsOf, STEPS } from '../../../streams/tasks/offset-metadata.ts'
 import { exceptionOf, ToolError } from '../../failures.ts'
 import { listText, type Session, topicsOf } from './options.ts'
 
 /** What follows the application's id and a dash. */
 const INTERNAL_NAME =
   /.-(changelog|repartition|subscription-(registration|response)-topic)$|(^|-)KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic$/
+const GENERATED_NAME = /^(KSTREAM|KTABLE|COGROUPKSTREAM)-/
 
 function isInternalTo(applicationId: string, topic: string): boolean {
   return topic.startsWith(`${applicationId}-`) && INTERNAL_NAME.test(topic.slice(applicationId.length + 1))
 }
 
-/** The name `shop-v2-counts-changelog` fits both `shop` and `shop-v2`. If a group has the longer id, the topic stays. */
-export async function topicsToDelete(session: Session): Promise<string[]> {
+/** The name `shop-v2-counts-changelog` fits both `shop` and `shop-v2`. Such a topic goes if the offsets of `shop` list it. */
+export async function topicsToDelete(session: Session, offsets: readonly GroupOffset[]): Promise<string[]> {
   const { given, terminal, cluster, applicationId, allTopics } = session
   const ofUser = new Set([...topicsOf(given, 'input'), ...topicsOf(given, 'intermediate')])
   const fitting = allTopics.filter((topic) => isInternalTo(applicationId, topic) && !ofUser.has(topic))
-  const specified = [...new Set(topicsOf(given, 'internal'))]
-  const wrong = specified.find((topic) => !fitting.includes(topic))
+  const isSpecified = given.has('internal-topics')
+  const wanted = isSpecified ? [...new Set(topicsOf(given, 'internal'))] : fitting
+  const wrong = wanted.find((topic) => !fitting.includes(topic))
   if (wrong !== undefined) throw invalidTopic(`${applicationId} has no internal topic ${wrong}.`)
 
-  const longerIds = (await listGroups(cluster))
+  const groups = (await listGroups(cluster))
     .filter((group) => isConsumerGroup(group) || group.type === 'Streams')
     .map(({ groupId }) => groupId)
-    .filter((groupId) => groupId.startsWith(`${applicationId}-`))
-  return (specified.length > 0 ? specified : fitting).filter((topic) => {
-    const owner = longerIds.find((id) => isInternalTo(id, topic))
+  const [knowledge, isOwn] = [knowledgeOf(offsets), ownTopicsOf(applicationId, offsets)]
+  const otherIdsOf = (topic: string): string[] => (isOwn(topic) ? [] : longerIdsOf(applicationId, topic))
+  const topics = wanted.filter((topic) => {
+    const ids = otherIdsOf(topic)
+    const group = ids.find((id) => groups.includes(id))
+    const owner = group ?? (knowledge === 'all' && !isSpecified ? ids[0] : undefined)
     if (owner === undefined) return true
-    const reason = `The topic ${topic} stays, because its name also fits the group ${owner}. If it belongs to ${owner}, leave it, because that application would lose its records. If it belongs to ${applicationId}, delete it with kafka-topics --delete.`
-    if (specified.length > 0) throw invalidTopic(reason)
+    const reason = `The topic ${topic} stays, because its name also fits the ${group ? 'group' : 'application'} ${owner}. If it belongs to ${owner}, leave it, because that application would lose its records. If it belongs to ${applicationId}, delete it with kafka-topics --delete.`
+    if (isSpecified) throw invalidTopic(reason)
     terminal.log('WARN', reason)
     return false
   })
+  if (isSpecified) return topics
+
+  // Most stores have dashes in their names. So for Java, only a second topic of the same name is a sign of another application.
+  const hasTwin = (id: string): boolean =>
+    fitting.some((one) => isInternalTo(id, one) && fitting.includes(applicationId + one.slice(id.length)))
+  const doubtful = topics.filter((topic) =>
+    otherIdsOf(topic).some((id) => knowledge === 'none' || hasTwin(id)),
+  )
+  if (doubtful.length === 0) return topics
+  const own = topics.filter((topic) => !doubtful.includes(topic))
+  throw new ToolError(
+    `The topics ${listText(doubtful)} may belong to another application, such as ${otherIdsOf(doubtful[0]!)[0]}. The offsets of ${applicationId} do not list them, so nothing was reset or deleted.`,
+    'java.lang.IllegalStateException',
+    `To keep them, add --internal-topics ${own.join() || "''"}\nIf they belong to ${applicationId}, add --internal-topics ${topics.join()}`,
+  )
+}
+
+/** The other applications whose internal topic could have this name. */
+function longerIdsOf(applicationId: string, topic: string): string[] {
+  const name = topic.slice(applicationId.length + 1)
+  if (GENERATED_NAME.test(name)) return []
+  return Array.from(name.matchAll(/-/g), ({ index }) => `${applicationId}-${name.slice(0, index)}`).filter(
+    (id) => isInternalTo(id, topic),
+  )
+}
+
+/** Our applications list `all` their topics in their offsets. Java lists only `some`: those that it reads. A tool's offsets say nothing. */
+function knowledgeOf(offsets: readonly GroupOffset[]): 'all' | 'some' | 'none' {
+  const committed = offsets.filter(({ metadata }) => decodeMetadata(metadata))
+  const isOurs = committed.some(({ offset, metadata }) =>
+    decodeMetadata(metadata)!.marks.some(([name, value]) => name.startsWith(STEPS) && value === offset),
+  )
+  if (isOurs && committed.length === offsets.length) return 'all'
+  return committed.length > 0 ? 'some' : 'none'
 }
 
 function invalidTopic(advice: string): ToolError {
@@ -47,7 +87,7 @@ export async function deleteInternalTopics(
   { given, terminal, cluster }: Session,
   topics: readonly string[],
 ): Promise<void> {
-  const how = topicsOf(given, 'internal').length > 0 ? 'specified' : 'inferred'
+  const how = given.has('internal-topics') ? 'specified' : 'inferred'
   terminal.out(`Deleting ${how} internal topics ${listText(topics)}`)
   const results = given.has('dry-run') || topics.length === 0 ? [] : await deleteTopics(cluster, topics)
   const failed = results.filter(({ error }) => error)

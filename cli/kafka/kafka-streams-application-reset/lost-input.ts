@@ -1,5 +1,5 @@
 /** Once retention has deleted records of an input, the changelogs have the only copy of their effects. */
-import { type GroupOffset, listGroupOffsets } from '../../../client/admin/groups.ts'
+import type { GroupOffset } from '../../../client/admin/groups.ts'
 import { EARLIEST, LATEST } from '../../../client/admin/offsets.ts'
 import { keepAdvice, refillAdvice, snapshotAdvice, tableOfTopic } from '../../../streams/reset-advice.ts'
 import { cleanupOf } from '../../../streams/runtime/cleanup.ts'
@@ -14,8 +14,12 @@ import { allPartitions, offsetsAt } from '../kafka-consumer-groups/positions.ts'
 import { SCENARIOS, type Session, topicsOf } from './options.ts'
 
 /** Refuses a reset to the beginning that would delete state for good. Other losses get a warning. */
-export async function checkInputs(session: Session, internalTopics: readonly string[]): Promise<void> {
-  const { given, terminal, cluster, allTopics, applicationId } = session
+export async function checkInputs(
+  session: Session,
+  internalTopics: readonly string[],
+  offsets: readonly GroupOffset[],
+): Promise<void> {
+  const { given, terminal, cluster, allTopics } = session
   const lost: string[] = []
   for (const topic of new Set(topicsOf(given, 'input')))
     if (
@@ -29,7 +33,6 @@ export async function checkInputs(session: Session, internalTopics: readonly str
   const isFromBeginning =
     given.integer('to-offset') === 0 || SCENARIOS.every((name) => name === 'to-earliest' || !given.has(name))
   const mayRefuse = isFromBeginning && !given.has('accept-data-loss')
-  const offsets = mayRefuse ? await listGroupOffsets(cluster, applicationId) : []
   const needed = mayRefuse ? await feedingState(session, lost, offsets) : []
   if (needed.length > 0 && (await hasLastingState(session, internalTopics)))
     throw new ToolError(

@@ -59,6 +59,43 @@ test('a reset empties the metadata of offsets, and keeps the topics of an applic
   })
 })
 
+describe('offsets that list no stores', () => {
+  /** Java's form of a partition's time. */
+  const metadata = 'AgAAAAAAAAAH'
+  const namesOf = async (id: string) =>
+    (await listTopics(cluster)).flatMap(({ name }) => (name.startsWith(`${id}-`) ? name : []))
+  async function application(id: string, stores: string[], metadata = ''): Promise<void> {
+    await createTopics(
+      cluster,
+      stores.map((store) => ({ name: `${id}-${store}-changelog` })),
+    )
+    await alterGroupOffsets(cluster, id, [{ topic: 'orders', partition: 0, offset: 5, metadata }])
+  }
+
+  test("Java's stores may have dashes in their names", async () => {
+    await application('java', ['word-counts', 'KSTREAM-REDUCE-STATE-STORE-0000000001'], metadata)
+    expect(await reset('java --input-topics orders')).toMatchObject({ code: 0 })
+    expect(await namesOf('java')).toEqual([])
+  })
+
+  test.each([
+    ['twin', ['counts', 'v2-counts', 'v2-sums'], metadata],
+    ['repeated', ['v2-counts', 'v2-sums'], ''],
+  ])('a %s reset stops for topics that may be of another application', async (id, stores, metadata) => {
+    await application(id, stores, metadata)
+    const line = `${id} --input-topics orders`
+    const { code, stderr } = await reset(line)
+    expect(code).toBe(1)
+    expect(await listGroupOffsets(cluster, id)).toMatchObject([{ offset: 5 }])
+    const [without, all] = stderr.match(/--internal-topics \S+/g)!
+    expect(await reset(`${line} ${without}`)).toMatchObject({ code: 0 })
+    expect((await namesOf(id)).sort()).toEqual([`${id}-v2-counts-changelog`, `${id}-v2-sums-changelog`])
+    await createTopics(cluster, [{ name: `${id}-counts-changelog` }])
+    expect(await reset(`${line} ${all}`)).toMatchObject({ code: 0 })
+    expect(String(await namesOf(id))).not.toContain('v2')
+  })
+})
+
 test('--force removes no member in a dry run', async () => {
   await joinClassic(cluster, 'busy', { assignment: {} })
   expect(await reset('busy --force --dry-run')).toMatchObject({ code: 0 })

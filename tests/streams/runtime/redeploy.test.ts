@@ -1,5 +1,11 @@
 /** A redeploy keeps the stores right, or is refused. */
-import { listGroupOffsets } from '../../../client/api.ts'
+import {
+  alterGroupOffsets,
+  createTopics,
+  deleteGroup,
+  listGroupOffsets,
+  listTopics,
+} from '../../../client/api.ts'
 import { captured, type KStream, type StreamsBuilder, type Topology } from '../../../streams/api.ts'
 import { runOurs } from '../../cli/harness/in-process.ts'
 import { waitUntil } from '../../support/wait-until.ts'
@@ -150,3 +156,45 @@ test('a task with too many stores for its history says so, and commits', async (
   await deploy(ofStream((stream) => Array.from({ length: 70 }, (_, at) => count(stream, `s${at}`))))
   expect(scene.warnings).toEqual([expect.stringContaining('feeds too many stores')])
 }, 120_000)
+
+describe('a reset of an application whose id begins that of another', () => {
+  const reset = () =>
+    runOurs(
+      `kafka-streams-application-reset --bootstrap-server ${scene.cluster.settings.bootstrap[0]} --application-id ${scene.name} --input-topics ${input}`,
+    )
+  const internalTopics = async () =>
+    (await listTopics(scene.cluster)).flatMap(({ name }) => (name.startsWith(`${scene.name}-`) ? name : []))
+  const daily = () => ofStream((stream) => stream.groupBy((value) => value).count('daily-sales'))
+
+  test.each([
+    ['with stores', daily],
+    ['without stores', () => ofStream(() => {})],
+  ])('%s, it keeps the topics of the other, which has no group', async (_name, topology) => {
+    const other = `${scene.name}-v2-counts-changelog`
+    await createTopics(scene.cluster, [{ name: other }])
+    await deploy(topology())
+    expect(await reset()).toMatchObject({ code: 0, stderr: expect.stringContaining(`${other} stays`) })
+    // The first reset has cleared the offsets' metadata.
+    expect(await reset()).toMatchObject({ code: 1 })
+    expect(await internalTopics()).toEqual([other])
+  })
+
+  test('it deletes its present and former stores, although their names fit another group', async () => {
+    await deploy(ofStream((stream) => count(stream, 'daily-visits')))
+    await alterGroupOffsets(scene.cluster, `${scene.name}-daily`, [{ topic: input, partition: 0, offset: 0 }])
+    // That group must not hide the renamed store either.
+    await deploy(daily(), accepting(await scene.failureOf({}, daily())))
+    expect(await reset()).toMatchObject({ code: 0 })
+    expect(await internalTopics()).toEqual([])
+  })
+
+  test('without offsets, the application names its topics for the reset', async () => {
+    const other = `${scene.name}-v2-counts-changelog`
+    await createTopics(scene.cluster, [{ name: other }])
+    const topology = ofStream((stream) => count(stream, 'daily-visits'))
+    await deploy(topology)
+    await deleteGroup(scene.cluster, scene.name)
+    await scene.follow(await scene.failureOf({}, topology))
+    expect(await internalTopics()).toEqual([other])
+  })
+})
