@@ -108,9 +108,12 @@ export function unclearProblem(id: string, topic: string): Problem {
 
 function stillProblems(group: GroupFacts, behind: GroupFacts['offsets'], limits: GroupLimits): Problem[] {
   const { nowMs } = limits
+  const turnSeconds = limits.isQueue ? -1 : turnOfStreams(group, nowMs)
   const still = behind.filter(
-    ({ stillSinceMs, usualMs = limits.usualMs }) =>
-      stillSinceMs !== null && nowMs - stillSinceMs >= STILL_MS + patienceMs(usualMs),
+    ({ stillSinceMs, usualMs = limits.usualMs, member, lagSeconds }) =>
+      stillSinceMs !== null &&
+      nowMs - stillSinceMs >= STILL_MS + patienceMs(usualMs) &&
+      (member === null || (lagSeconds ?? 0) > turnSeconds),
   )
   if (still.length === 0) return []
   const first = still.reduce((a, b) => (b.stillSinceMs! < a.stillSinceMs! ? b : a))
@@ -146,6 +149,20 @@ function stillProblems(group: GroupFacts, behind: GroupFacts['offsets'], limits:
       ...fix`[[${describing(group.id, limits)}]]; then read the log of ${who}`,
     },
   ]
+}
+
+/** Streams takes the oldest records first, so newer ones wait for their turn. Returns the age of the oldest that it works on, or -1. */
+function turnOfStreams(
+  { id, members, offsets, assignedTopics = new Set() }: GroupFacts,
+  nowMs: number,
+): number {
+  const isStreams =
+    members.some(({ clientId }) => clientId === id || clientId.includes('-StreamThread-')) ||
+    [...assignedTopics].some((topic) => topic.startsWith(`${id}-`) && topic.endsWith('-repartition'))
+  if (!isStreams) return -1
+  return offsets
+    .filter(({ stillSinceMs }) => nowMs - (stillSinceMs ?? nowMs) < STILL_MS)
+    .reduce((oldest, { lagSeconds }) => Math.max(oldest, lagSeconds ?? -1), -1)
 }
 
 function stillQueue(

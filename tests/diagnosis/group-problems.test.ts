@@ -25,3 +25,34 @@ test('a late group without members is told to start its consumers', () => {
   const [late] = groupProblems({ ...SHOP, members: [], offsets: SHOP.offsets.slice(0, 1) }, LIMITS)
   expect(late!.command).toMatch('start its consumers')
 })
+
+describe('a group commits in older records, and lets newer ones wait', () => {
+  const kindsOf = (clientId: string, older: object = {}, newer: object = {}) =>
+    groupProblems(
+      {
+        ...SHOP,
+        members: [{ ...SHOP.members[0]!, clientId }],
+        lagRate: -1,
+        offsets: [
+          { ...offset, topic: 'orders', lag: 9000, lagSeconds: 200, stillSinceMs: NOW_MS - 5000, ...older },
+          { ...offset, topic: 'payments', lag: 30, lagSeconds: 90, stillSinceMs: NOW_MS - 90_000, ...newer },
+        ],
+      },
+      LIMITS,
+    ).map(({ kind }) => kind)
+
+  test('that is how Streams keeps the order', () => {
+    expect(kindsOf('shop')).toEqual([])
+    expect(kindsOf('shop-5e1f-StreamThread-1-consumer')).toEqual([])
+  })
+
+  test('it is stalled if it stops there too, passes the waiting records, or has nobody for them', () => {
+    expect(kindsOf('shop', { stillSinceMs: NOW_MS - 60_000 })).toEqual(['group-still'])
+    expect(kindsOf('shop', { lagSeconds: 80 })).toEqual(['group-still'])
+    expect(kindsOf('shop', {}, { member: null })).toEqual(['group-still'])
+  })
+
+  test('another application is stalled, because the older records may be those of a retry topic', () => {
+    expect(kindsOf('app')).toEqual(['group-still'])
+  })
+})
