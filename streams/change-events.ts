@@ -3,6 +3,7 @@ import { Buffer } from 'node:buffer'
 
 import { type ColumnPast, OLDER_VALUES } from '../common/change-headers.ts'
 import { CONNECT_DECIMAL, type Meaning, meaningOf, type Members } from '../common/logical-types.ts'
+import type { KeyNumbers, NumberForm } from './key-numbers.ts'
 import { refillAdvice } from './reset-advice.ts'
 import { exactNumber, type Serde, shown, text } from './serdes.ts'
 import type { LastRecord } from './topology/plan.ts'
@@ -52,17 +53,33 @@ const WITHOUT_SCHEMA =
 export function keyDecoder(
   serde: Serde<unknown> | undefined,
   isSchemaless: boolean,
+  numbers: KeyNumbers,
 ): (bytes: Buffer) => unknown {
   const read = readerOf(serde, isSchemaless)
   return (bytes) => {
     const { schema, payload } = read(bytes)
-    const key =
-      isFields(payload) && !ArrayBuffer.isView(payload)
-        ? columnsOf(payload, schema, serde?.schemas?.membersOf?.(bytes))
-        : plain(payload, schema)
-    const columns = isFields(key) ? Object.values(key) : []
-    return columns.length === 1 ? columns[0] : key
+    const hasColumns = isFields(payload) && !ArrayBuffer.isView(payload)
+    const members = hasColumns ? serde?.schemas?.membersOf?.(bytes) : undefined
+    const key = hasColumns ? columnsOf(payload, schema, members) : plain(payload, schema)
+    const columns = isFields(key) ? Object.entries(key) : []
+    if (hasColumns)
+      numbers.learn(
+        columns.map(([name, value]) => {
+          const meaning =
+            members?.find(([one]) => one === name)?.[1] ?? meaningOf(fieldOf(schema, name)?.name)
+          return [name, numberFormOf(value, payload[name], meaning)]
+        }),
+      )
+    return columns.length === 1 ? columns[0]![1] : key
   }
+}
+
+/** Debezium's VariableScaleDecimal has its scale in each value. */
+function numberFormOf(value: unknown, written: unknown, meaning: Meaning | undefined): NumberForm {
+  if (typeof value === 'number' || typeof value === 'bigint') return 'number'
+  if (typeof value !== 'string') return undefined
+  if (isFields(written) && 'scale' in written) return 'any scale'
+  return meaning?.text.startsWith('the scale ') ? (value.split('.')[1]?.length ?? 0) : undefined
 }
 
 /** The decoded rows that a snapshot has read, as opposed to those of changes. */

@@ -30,7 +30,7 @@ export function snapshotAdvice(bootstrap: string, topic: string): string {
 /** The tombstone that announces a truncation and the later events have one subject, so one token accepts them all. */
 export function truncationRefusal(topic: string, number: string): [message: string, subject: string] {
   return [
-    `The table of topic ${topic} was truncated in the database, and its rows got no deletes, so the results would be wrong. If the topic is not compacted, first convert it, as the connector's status says. ${refillAdvice(tableOfTopic(topic))} Then reset this application with kafka-streams-application-reset.`,
+    `The table of topic ${topic} was truncated in the database, and its rows got no deletes, so the results would be wrong. If the topic is not compacted, first convert it, as the connector's status says. ${refillAdvice(tableOfTopic(topic))} Then reset this application.`,
     `${topic} ${number}`,
   ]
 }

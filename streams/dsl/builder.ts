@@ -1,4 +1,5 @@
 /** Where a topology starts: the topics that it reads. */
+import { keyNumbersAt } from '../key-numbers.ts'
 import { untilTruncated, withoutRepeats } from '../operators/captured-rows.ts'
 import { type Newest, withAllColumns } from '../operators/later-columns.ts'
 import { columnTypeCheck } from '../operators/column-types.ts'
@@ -110,6 +111,7 @@ export class StreamsBuilder {
       }),
     })
     if (!events) return flow
+    events.keyNumbers.serve(topics)
     const keys = table ? [] : [keysLayout(topics[0]!, settings.store)]
     const operator = withAllColumns(newest, table ? untilTruncated : withoutRepeats(topics, keys[0]!), !table)
     // The converter's bytes have chosen the partitions. They include the key's schema, so no other step could find a key there.
@@ -120,6 +122,9 @@ export class StreamsBuilder {
       value: capturedRow,
       placedBy: [],
     }
-    return table === undefined ? rows : repartition(rows, rowsTopicOf(topics[0]!).name)
+    if (table === undefined) return rows
+    const placed = repartition(rows, rowsTopicOf(topics[0]!).name)
+    keyNumbersAt.set(placed.node, events.keyNumbers)
+    return placed
   }
 }

@@ -6,6 +6,7 @@ import {
   newestColumnsOf,
   rowDecoder,
 } from '../change-events.ts'
+import { KeyNumbers } from '../key-numbers.ts'
 import { capturedKey, json, type Serde } from '../serdes.ts'
 import { keyValueLayout, type Layout } from '../stores/layouts.ts'
 import type { LastRecord, StreamRecord } from '../topology/plan.ts'
@@ -40,6 +41,7 @@ interface Events {
   /** It leaves placeholders to the next steps. */
   readonly value: Serde<unknown>
   readonly newestColumnsOf: (last: LastRecord) => NewestColumns
+  readonly keyNumbers: KeyNumbers
 }
 
 const eventSerdes = new WeakMap<Serde<unknown>, Events>()
@@ -65,7 +67,8 @@ export function captured<V = Record<string, unknown>, K = unknown>(
 } {
   const given = settingsOf('captured', options, [...SERDES, 'store', 'timestamp', 'schemaless'])
   const { schemaless = false, ...others } = options ?? {}
-  const key = serdeOf<K>(given.key, keyDecoder(given.key, schemaless), (id) =>
+  const keyNumbers = new KeyNumbers()
+  const key = serdeOf<K>(given.key, keyDecoder(given.key, schemaless, keyNumbers), (id) =>
     typeof id === 'object' ? id : { id },
   )
   const decode = rowDecoder(given.value, schemaless)
@@ -77,6 +80,7 @@ export function captured<V = Record<string, unknown>, K = unknown>(
   eventSerdes.set(value, {
     value: { ...value, decode },
     newestColumnsOf: (last) => newestColumnsOf(last, given.value),
+    keyNumbers,
   })
   return { ...others, key, value }
 }

@@ -4,9 +4,10 @@
  *
  * Each change gets an answer, also in an inner join. Java saves some of them, and can then keep a result whose deletion it has ignored.
  */
+import { type KeyNumbers, keyNumbersAt } from '../key-numbers.ts'
 import type { Packed } from '../packed.ts'
 import { capturedKey, internal, shown } from '../serdes.ts'
-import { Codec, withLength } from '../stores/fields.ts'
+import { Codec, FieldReader, withLength } from '../stores/fields.ts'
 import { keyValueLayout, type Layout } from '../stores/layouts.ts'
 import type { NodeContext, StreamRecord } from '../topology/plan.ts'
 import { attempt, attemptAgain } from './failed-rows.ts'
@@ -36,6 +37,8 @@ interface Side {
   readonly view: View
   readonly keys: Codec
   readonly values: Codec
+  /** Only for a captured table. */
+  readonly numbers: KeyNumbers | undefined
   /** The first foreign key that this side has shown. */
   sampleKey?: unknown
   /** Warns as the step that has seen that key. */
@@ -45,6 +48,8 @@ interface Side {
 const PREFIX = 'KTABLE-FK-JOIN-SUBSCRIPTION'
 /** One call writes about so many bytes of answers. Each also counts for its overhead. */
 const [PORTION_BYTES, ANSWER_BYTES] = [1024 * 1024, 1024]
+/** So many stored subscriptions show how their foreign keys write numbers. */
+const SAMPLE_ROWS = 100
 /** Begins the key of a row that says where the answers for a foreign key go on. No subscription begins so, and Java ignores the row. */
 const UNFINISHED = withLength(null)
 
@@ -170,6 +175,7 @@ function sideOf(table: Table, name: string): Side {
     },
     keys: new Codec(name, table.flow.key),
     values: new Codec(name, table.flow.value),
+    numbers: table.flow.key === capturedKey ? keyNumbersAt.get(table.flow.sources[0]!) : undefined,
   }
 }
 
@@ -182,7 +188,8 @@ function subscribing(own: Side, foreign: Side, keyOf: Mapper): Operator {
       if (value === null && former === null) return
       const subscriber = { hash: hashOf(own.values.packNullable(value)), key: own.keys.pack(key), partition }
       function foreignKeyOf(row: unknown): unknown {
-        const foreignKey = row === null ? null : keyOf(row, key)
+        const given = row === null ? null : keyOf(row, key)
+        const foreignKey = foreign.numbers?.convert(given) ?? given
         // A key that its serde refuses is a failure of this row too.
         if (context.skipsFailures) foreign.keys.packNullable(foreignKey)
         return foreignKey
@@ -220,6 +227,7 @@ function answering(own: Side, foreign: Side): Operator {
       const { instruction, hash, key } = record.value as Subscription
       const found = record.key === null || instruction < JOIN ? NOT_FOUND : find(record.key)
       if (record.key !== null && instruction >= JOIN && found.value === null) context.countUnmatched()
+      if (instruction >= JOIN) checkNumbers(context, foreign, record.key)
       compareKeys(context, own, foreign, own, record.key)
       const answer: Answer = { hash, value: foreign.values.packNullable(found.value) }
       context.forward(
@@ -227,6 +235,16 @@ function answering(own: Side, foreign: Side): Operator {
       )
     }
   }
+}
+
+/** A process can convert a foreign key only once it has seen a key of the table. Releases up to 0.6 have converted none. */
+function checkNumbers(context: NodeContext, { numbers }: Side, key: unknown): void {
+  const converted = numbers?.convert(key) ?? key
+  if (!Object.is(converted, key))
+    context.refuse(
+      `A join has looked for the foreign key ${shown(key)} in a table that writes this number as ${shown(converted)}, so its results lack rows. Reset the application. It then converts such keys.`,
+      'foreign keys',
+    )
 }
 
 /** The string '7' never finds the row 7, nor the row whose key is the text of a JSON object. */
@@ -291,9 +309,19 @@ function announcing(own: Side, foreign: Side, store: Layout): Operator {
       return true
     }
 
+    let isChecked = false
+    function checkStored(): void {
+      if (isChecked || !foreign.numbers?.isKnown) return
+      for (const { key } of Iterator.from(rows.range('', UNFINISHED)).take(SAMPLE_ROWS))
+        checkNumbers(context, foreign, store.keys.unpack(new FieldReader(store.name, key).nullable()!))
+      isChecked = true
+    }
+
     const [unfinished] = rows.range(UNFINISHED)
     if (unfinished !== undefined) context.defer(resume)
+    checkStored()
     return (record) => {
+      checkStored()
       compareKeys(context, own, foreign, foreign, record.key)
       headers = record.headers
       announce(

@@ -12,7 +12,7 @@ export async function previewInputs(context: StreamsContext, stop: AbortSignal):
   const sources = context.topology.subtopologies.flatMap(({ nodes }) =>
     nodes.filter((node) => node.kind === 'source'),
   )
-  for (const { topics, preview, value } of sources)
+  for (const { topics, preview, key, value } of sources)
     for (const { name } of preview ? topics : [])
       try {
         const signal = AbortSignal.any([stop, AbortSignal.timeout(TIMEOUT_MS)])
@@ -22,6 +22,12 @@ export async function previewInputs(context: StreamsContext, stop: AbortSignal):
           signal,
         )
         if (last.length > 0) preview!(last.sort((a, b) => b.timestamp - a.timestamp))
+        // The serde learns how the table writes numbers. A bad key is reported in its turn.
+        const newestKey = last[0]?.key
+        if (newestKey)
+          await Promise.resolve(key.schemas?.prepare([newestKey], signal))
+            .then(() => key.decode(newestKey))
+            .catch(() => {})
       } catch (error) {
         if (stop.aborted) return
         context.settings.warn(

@@ -102,7 +102,7 @@ export class TaskSet {
       maxAheadMs: settings.maxAheadMs,
       badRecords,
       warn: settings.warnUntilAccepted,
-      refuse: settings.refuseUntilAccepted,
+      refuse: (message, subject) => settings.refuseUntilAccepted(`${message} ${topics.resetAdvice}`, subject),
       placements: new Map(),
       maxRecordBytes: writer.producer.settings.maxRequestBytes - RECORD_OVERHEAD_BYTES,
       globals: new TaskState(

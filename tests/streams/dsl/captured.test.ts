@@ -110,9 +110,73 @@ test('a foreign key of another type than the keys of its table causes one warnin
     },
   )
   driver.input('customers').pipe({}, { key: 7 })
-  for (const id of ['a', 'b']) driver.input('orders').pipe('7', { key: id })
-  expect(warnings).toEqual([expect.stringContaining("foreign key '7' in a table with keys such as 7.")])
+  for (const id of ['a', 'b']) driver.input('orders').pipe('c7', { key: id })
+  expect(warnings).toEqual([expect.stringContaining("foreign key 'c7' in a table with keys such as 7.")])
   expect(driver.unmatched).toBe(2)
+})
+
+describe('a foreign key finds an equal number', () => {
+  const keyOf = (columns: Record<string, readonly [type: object, value: unknown]>) => {
+    const entries = Object.entries(columns)
+    return JSON.stringify({
+      schema: { type: 'struct', fields: entries.map(([field, [type]]) => ({ ...type, field })) },
+      payload: Object.fromEntries(entries.map(([field, [, payload]]) => [field, payload])),
+    })
+  }
+  const define = (b: StreamsBuilder, options = {}) =>
+    b
+      .table('orders', captured())
+      .join(b.table('customers', captured(options)), () => true, { by: ({ to }) => to, store: 'joined' })
+  function finds(driver: TestDriver, to: unknown): boolean {
+    driver.input('orders').pipe({ to }, { key: 1 })
+    return driver.store('joined').get(1) === true
+  }
+  const [ONE, INTEGER, TEXT] = [[DECIMAL, 'ZA=='] as const, { type: 'int64' }, { type: 'string' }]
+
+  test.each<[string, Parameters<typeof keyOf>[0], unknown[], unknown[]]>([
+    ['numeric(9,2)', { id: ONE }, ['1', '1.0', '1.00', '1.000', 1, 1n], ['1.001', '01', 'one']],
+    ['a negative fraction', { id: [DECIMAL, 'zg=='] }, ['-0.5', -0.5], ['0.5']],
+    ['bigint', { id: [INTEGER, 1] }, ['1', '1.00', 1], ['1.5']],
+    ['numeric', { id: [{ type: 'struct' }, { scale: 0, value: 'AQ==' }] }, ['1', 1], []],
+    ['text, which has no numbers', { id: [TEXT, '1.00'] }, ['1.00'], ['1', 1]],
+    ['two columns', { n: ONE, s: [TEXT, '1.0'] }, [{ n: 1, s: '1.0' }], [{ n: 1, s: '1' }, 1]],
+  ])('in %s', (_name, columns, equal, different) => {
+    const driver = drive(define)
+    driver.input('customers', { key: text }).pipe({}, { key: keyOf(columns) })
+    expect([...equal, ...different].filter((to) => finds(driver, to))).toEqual(equal)
+  })
+
+  test('options that serve two tables convert nothing', () => {
+    const options = captured()
+    const driver = drive((b) =>
+      b
+        .table('orders', options)
+        .join(b.table('customers', options), () => true, { by: ({ to }) => to, store: 'joined' }),
+    )
+    finds(driver, '7')
+    driver.input('customers').pipe({}, { key: '7' })
+    expect(driver.store('joined').get(1)).toBe(true)
+  })
+
+  test('a key of another scale ends the conversion', () => {
+    const driver = drive(define)
+    for (const id of [ONE, [{ ...DECIMAL, parameters: { scale: '1' } }, 'FA=='] as const])
+      driver.input('customers', { key: text }).pipe({}, { key: keyOf({ id }) })
+    expect([finds(driver, '1.00'), finds(driver, '2.0')]).toEqual([true, true])
+  })
+
+  test('with Avro', async () => {
+    const type = { type: 'bytes', logicalType: 'decimal', precision: 9, scale: 2 }
+    const schema = { type: 'record', name: 'Key', fields: [{ name: 'id', type }] }
+    const [registry, builder] = [new SchemaRegistry({ urls: 'http://127.0.0.1:1' }), new StreamsBuilder()]
+    define(builder, { key: avro(registry) })
+    const driver = await TestDriver.open(builder.build(), {
+      topics: { customers: { key: avro(registry, { schema }) } },
+    })
+    driver.input('customers').pipe({}, { key: { id: '1.00' } })
+    expect(finds(driver, '1')).toBe(true)
+    driver.close()
+  })
 })
 
 test('a row or a key with the columns scale and value is no decimal', () => {

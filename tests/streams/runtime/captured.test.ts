@@ -71,6 +71,31 @@ test('a join by foreign key and a sum work with any partitions and key types, an
   expect(scene.warnings).toEqual([])
 })
 
+test('foreign keys that came before the first key of their table stop the application, and match after a reset', async () => {
+  const [orders, rates] = [await scene.topic('orders', 2, WHOLE), await scene.topic('rates', 2, WHOLE)]
+  const topology = () =>
+    built((b) =>
+      b
+        .table(orders, captured({ store: 'orders' }))
+        .leftJoin(b.table(rates, captured({ store: 'rates' })), (_order, rate) => rate !== null, {
+          by: (order) => order['rate'],
+          store: 'joined',
+        }),
+    )
+  await scene.write(orders, [change(1, { rate: '1' })])
+  const first = await scene.start({}, topology())
+  await waitUntil(() => first.store('joined').get(1) === false, 'the order has no rate')
+  const id = { field: 'id', name: 'org.apache.kafka.connect.data.Decimal', parameters: { scale: '2' } }
+  const key = JSON.stringify({ schema: { type: 'struct', fields: [id] }, payload: { id: 'ZA==' } })
+  await scene.write(rates, [{ ...change(1, {}), key }])
+  await first.close()
+  const failure = await scene.failureOf({}, topology())
+  expect(failure).toContain("foreign key '1' in a table that writes this number as '1.00'")
+  await scene.follow(failure)
+  const joined = (await scene.start({}, topology())).store('joined')
+  await waitUntil(() => joined.get(1) === true, 'the order has its rate')
+})
+
 test('a row that lacks a value stops the application, and its advice needs no reset', async () => {
   const topic = await scene.topic('in', 1, WHOLE)
   await scene.write(topic, [change(1, { text: '__debezium_unavailable_value' })])
@@ -399,7 +424,7 @@ test('the tokens of lasting warnings end them, also if other keys cause them', a
       b
         .table(own, captured({ store: 'own' }))
         .leftJoin(b.table(foreign, captured({ store: 'foreign' })), () => 1, {
-          by: () => `${id}`,
+          by: () => `c${id}`,
           store: 'joined',
         })
         .toStream()
