@@ -576,6 +576,51 @@ function formatOf(serde) {
   return Object.entries({ text, long, int, double }).find(([, one]) => one === serde)?.[0] ?? "unknown";
 }
 
+// streams/key-numbers.ts
+var DECIMAL = /^(-?(?:0|[1-9]\d*))(?:\.(\d+))?$/;
+var KeyNumbers = class {
+  /** By column. Undefined before the first key. */
+  #forms;
+  #topic;
+  /** Options that serve two topics cannot tell whose key they decode. */
+  serve(topics) {
+    if ((this.#topic ??= topics.join()) !== topics.join()) this.#forms = /* @__PURE__ */ new Map();
+  }
+  get isKnown() {
+    return this.#forms !== void 0;
+  }
+  /** After a migration, a column has keys of two forms. Neither is then preferred. */
+  learn(forms) {
+    this.#forms ??= new Map(forms);
+    if (forms.length !== this.#forms.size) return this.#forms.clear();
+    for (const [place, [column, known]] of [...this.#forms].entries())
+      if (known !== forms[place][1]) this.#forms.set(column, void 0);
+  }
+  /** The key under which the table has an equal value. It is the same object if nothing changes. */
+  convert(key) {
+    if (this.#forms === void 0 || key === null) return key;
+    if (this.#forms.size === 1) return inForm(key, this.#forms.values().next().value);
+    if (typeof key !== "object") return key;
+    const changed = Object.entries(key).flatMap(([column, value]) => {
+      const converted = inForm(value, this.#forms.get(column));
+      return Object.is(converted, value) ? [] : [[column, converted]];
+    });
+    return changed.length === 0 ? key : { ...key, ...Object.fromEntries(changed) };
+  }
+};
+function inForm(value, form) {
+  const isNumber = typeof value === "number" || typeof value === "bigint";
+  if (form === void 0 || (isNumber ? form === "number" : typeof value !== "string")) return value;
+  const [digits, whole2, fraction = ""] = DECIMAL.exec(String(value)) ?? [];
+  if (whole2 === void 0) return value;
+  if (form === "any scale") return digits;
+  const scale = form === "number" ? 0 : form;
+  if (/[1-9]/.test(fraction.slice(scale))) return value;
+  if (form === "number") return Number.isSafeInteger(Number(whole2)) ? Number(whole2) : BigInt(whole2);
+  return scale === 0 ? whole2 : `${whole2}.${fraction.slice(0, scale).padEnd(scale, "0")}`;
+}
+var keyNumbersAt = /* @__PURE__ */ new WeakMap();
+
 // common/change-headers.ts
 var REPEATED = "__brokerkit.repeated";
 var OLDER_VALUES = "__brokerkit.older.values";
@@ -648,7 +693,7 @@ To write the missing rows again, call POST /connectors/NAME/snapshot?table=${tab
 }
 function truncationRefusal(topic, number) {
   return [
-    `The table of topic ${topic} was truncated in the database, and its rows got no deletes, so the results would be wrong. If the topic is not compacted, first convert it, as the connector's status says. ${refillAdvice(tableOfTopic(topic))} Then reset this application with kafka-streams-application-reset.`,
+    `The table of topic ${topic} was truncated in the database, and its rows got no deletes, so the results would be wrong. If the topic is not compacted, first convert it, as the connector's status says. ${refillAdvice(tableOfTopic(topic))} Then reset this application.`,
     `${topic} ${number}`
   ];
 }
@@ -670,14 +715,29 @@ var UNAVAILABLE_TEXTS = /* @__PURE__ */ new Set([
   JSON.stringify({ [UNAVAILABLE]: UNAVAILABLE })
 ]);
 var WITHOUT_SCHEMA = "The record has no schema, so captured() cannot tell a decimal from text, or days from milliseconds. Pass { schemaless: true }, and convert such columns yourself. Or set schemas.enable=true for both converters, and take a snapshot with emptied=true, which deletes all records of a compacted topic.";
-function keyDecoder(serde, isSchemaless) {
+function keyDecoder(serde, isSchemaless, numbers) {
   const read2 = readerOf(serde, isSchemaless);
   return (bytes2) => {
     const { schema, payload } = read2(bytes2);
-    const key = isFields(payload) && !ArrayBuffer.isView(payload) ? columnsOf(payload, schema, serde?.schemas?.membersOf?.(bytes2)) : plain(payload, schema);
-    const columns = isFields(key) ? Object.values(key) : [];
-    return columns.length === 1 ? columns[0] : key;
+    const hasColumns = isFields(payload) && !ArrayBuffer.isView(payload);
+    const members = hasColumns ? serde?.schemas?.membersOf?.(bytes2) : void 0;
+    const key = hasColumns ? columnsOf(payload, schema, members) : plain(payload, schema);
+    const columns = isFields(key) ? Object.entries(key) : [];
+    if (hasColumns)
+      numbers.learn(
+        columns.map(([name, value]) => {
+          const meaning = members?.find(([one]) => one === name)?.[1] ?? meaningOf(fieldOf(schema, name)?.name);
+          return [name, numberFormOf(value, payload[name], meaning)];
+        })
+      );
+    return columns.length === 1 ? columns[0][1] : key;
   };
+}
+function numberFormOf(value, written, meaning) {
+  if (typeof value === "number" || typeof value === "bigint") return "number";
+  if (typeof value !== "string") return void 0;
+  if (isFields(written) && "scale" in written) return "any scale";
+  return meaning?.text.startsWith("the scale ") ? value.split(".")[1]?.length ?? 0 : void 0;
 }
 var snapshotRows = /* @__PURE__ */ new WeakMap();
 function rowDecoder(serde, isSchemaless) {
@@ -2138,9 +2198,10 @@ function eventsOf(value) {
 function captured(options) {
   const given = settingsOf("captured", options, [...SERDES, "store", "timestamp", "schemaless"]);
   const { schemaless = false, ...others } = options ?? {};
+  const keyNumbers = new KeyNumbers();
   const key = serdeOf(
     given.key,
-    keyDecoder(given.key, schemaless),
+    keyDecoder(given.key, schemaless, keyNumbers),
     (id) => typeof id === "object" ? id : { id }
   );
   const decode2 = rowDecoder(given.value, schemaless);
@@ -2151,7 +2212,8 @@ function captured(options) {
   );
   eventSerdes.set(value, {
     value: { ...value, decode: decode2 },
-    newestColumnsOf: (last) => newestColumnsOf(last, given.value)
+    newestColumnsOf: (last) => newestColumnsOf(last, given.value),
+    keyNumbers
   });
   return { ...others, key, value };
 }
@@ -3258,6 +3320,7 @@ function hashOf2(value) {
 // streams/operators/foreign-key-join.ts
 var PREFIX = "KTABLE-FK-JOIN-SUBSCRIPTION";
 var [PORTION_BYTES, ANSWER_BYTES] = [1024 * 1024, 1024];
+var SAMPLE_ROWS2 = 100;
 var UNFINISHED = withLength(null);
 function joinByForeignKey(left, right, kind, keyOf, joiner, settings) {
   const { graph } = left.flow;
@@ -3366,7 +3429,8 @@ function sideOf(table, name) {
       }
     },
     keys: new Codec(name, table.flow.key),
-    values: new Codec(name, table.flow.value)
+    values: new Codec(name, table.flow.value),
+    numbers: table.flow.key === capturedKey ? keyNumbersAt.get(table.flow.sources[0]) : void 0
   };
 }
 function subscribing(own, foreign, keyOf) {
@@ -3378,7 +3442,8 @@ function subscribing(own, foreign, keyOf) {
       if (value === null && former === null) return;
       const subscriber = { hash: hashOf2(own.values.packNullable(value)), key: own.keys.pack(key), partition };
       function foreignKeyOf(row) {
-        const foreignKey = row === null ? null : keyOf(row, key);
+        const given = row === null ? null : keyOf(row, key);
+        const foreignKey = foreign.numbers?.convert(given) ?? given;
         if (context.skipsFailures) foreign.keys.packNullable(foreignKey);
         return foreignKey;
       }
@@ -3412,6 +3477,7 @@ function answering(own, foreign) {
       const { instruction, hash, key } = record.value;
       const found = record.key === null || instruction < JOIN ? NOT_FOUND : find(record.key);
       if (record.key !== null && instruction >= JOIN && found.value === null) context.countUnmatched();
+      if (instruction >= JOIN) checkNumbers(context, foreign, record.key);
       compareKeys(context, own, foreign, own, record.key);
       const answer2 = { hash, value: foreign.values.packNullable(found.value) };
       context.forward(
@@ -3419,6 +3485,14 @@ function answering(own, foreign) {
       );
     };
   };
+}
+function checkNumbers(context, { numbers }, key) {
+  const converted = numbers?.convert(key) ?? key;
+  if (!Object.is(converted, key))
+    context.refuse(
+      `A join has looked for the foreign key ${shown(key)} in a table that writes this number as ${shown(converted)}, so its results lack rows. Reset the application. It then converts such keys.`,
+      "foreign keys"
+    );
 }
 function compareKeys(context, own, foreign, from, key) {
   if (from.sampleKey !== void 0 || key === null) return;
@@ -3469,9 +3543,18 @@ function announcing(own, foreign, store) {
       );
       return true;
     }
+    let isChecked = false;
+    function checkStored() {
+      if (isChecked || !foreign.numbers?.isKnown) return;
+      for (const { key } of Iterator.from(rows.range("", UNFINISHED)).take(SAMPLE_ROWS2))
+        checkNumbers(context, foreign, store.keys.unpack(new FieldReader(store.name, key).nullable()));
+      isChecked = true;
+    }
     const [unfinished] = rows.range(UNFINISHED);
     if (unfinished !== void 0) context.defer(resume);
+    checkStored();
     return (record) => {
+      checkStored();
       compareKeys(context, own, foreign, foreign, record.key);
       headers = record.headers;
       announce(
@@ -4174,6 +4257,7 @@ var StreamsBuilder = class {
       }
     });
     if (!events) return flow;
+    events.keyNumbers.serve(topics);
     const keys = table ? [] : [keysLayout(topics[0], settings.store)];
     const operator = withAllColumns(newest, table ? untilTruncated : withoutRepeats(topics, keys[0]), !table);
     const rows = {
@@ -4183,7 +4267,10 @@ var StreamsBuilder = class {
       value: capturedRow,
       placedBy: []
     };
-    return table === void 0 ? rows : repartition(rows, rowsTopicOf(topics[0]).name);
+    if (table === void 0) return rows;
+    const placed = repartition(rows, rowsTopicOf(topics[0]).name);
+    keyNumbersAt.set(placed.node, events.keyNumbers);
+    return placed;
   }
 };
 
@@ -4307,7 +4394,7 @@ async function previewInputs(context, stop) {
   const sources = context.topology.subtopologies.flatMap(
     ({ nodes }) => nodes.filter((node) => node.kind === "source")
   );
-  for (const { topics, preview, value } of sources)
+  for (const { topics, preview, key, value } of sources)
     for (const { name } of preview ? topics : [])
       try {
         const signal = AbortSignal.any([stop, AbortSignal.timeout(TIMEOUT_MS)]);
@@ -4317,6 +4404,10 @@ async function previewInputs(context, stop) {
           signal
         );
         if (last.length > 0) preview(last.sort((a, b) => b.timestamp - a.timestamp));
+        const newestKey = last[0]?.key;
+        if (newestKey)
+          await Promise.resolve(key.schemas?.prepare([newestKey], signal)).then(() => key.decode(newestKey)).catch(() => {
+          });
       } catch (error) {
         if (stop.aborted) return;
         context.settings.warn(
@@ -5452,8 +5543,22 @@ var NO_LASTING_STATE = "@transient";
 var BEGAN_AT = "@began";
 var CAPTURED_FROM = "@first";
 function shapeMark({ name, shape }) {
-  const hashOf3 = (text2) => (0, import_node_crypto3.createHash)("sha256").update(text2).digest();
-  return [`#${hashOf3(name).toString("base64", 0, 6)}`, hashOf3(shape).readUInt32BE()];
+  return [shapeMarkName(name), hashOf3(shape).readUInt32BE()];
+}
+function ownTopicsOf(applicationId, offsets) {
+  const names = new Set(
+    offsets.flatMap(({ metadata }) => decodeMetadata(metadata)?.marks.map(([name]) => name) ?? [])
+  );
+  return (topic) => {
+    const [, store] = /^(.*)-changelog$/.exec(topic.slice(applicationId.length + 1)) ?? [];
+    return store === void 0 ? offsets.some((one) => one.topic === topic) : names.has(shapeMarkName(store));
+  };
+}
+function shapeMarkName(store) {
+  return `#${hashOf3(store).toString("base64", 0, 6)}`;
+}
+function hashOf3(text2) {
+  return (0, import_node_crypto3.createHash)("sha256").update(text2).digest();
 }
 function formatMark(store) {
   const [key = -1, value = -1] = store.formats?.map((format) => FORMATS.indexOf(format)) ?? [];
@@ -5600,7 +5705,7 @@ var StoreHistory = class {
     return (offset, hasProcessed) => {
       const listed = own + absent.map(([id, [steps]]) => id + (hasProcessed ? MISSED : steps)).join("");
       return [
-        [STEPS + listed, listed + changed === "" ? -1 : offset],
+        [STEPS + listed, offset],
         [CHANGED + changed, changed === "" ? -1 : offset],
         [BEGAN_AT, beganAt || -1],
         [NO_LASTING_STATE, isTransient ? offset : -1]
@@ -5878,9 +5983,10 @@ ${this.resetAdvice}`
     const inputs = this.sources.filter((topic) => !this.repartitions.includes(topic));
     const commands = [this.#offsetsCommand(inputs, "--to-datetime TIME")];
     if (this.repartitions.length > 0) commands.push(this.#offsetsCommand(this.repartitions, "--to-latest"));
+    const internal2 = [...this.repartitions, ...this.changelogs.keys()].filter((one) => !missing.includes(one));
     throw new StreamsError(
       `Group ${applicationId} has no offsets, but its stores have state. The offsets have expired or were deleted, so records would count twice. To keep the state, and continue from the TIME of the last stop: ${commands.join("; ")}
-${this.resetAdvice}`
+${this.resetAdvice} --internal-topics ${internal2.join()}`
     );
   }
   /** Aborted records do not count. */
@@ -5927,19 +6033,20 @@ ${this.resetAdvice}`
         `Topic ${lost} was deleted, and it had the state of store ${this.changelogs.get(lost).name}. To continue with an empty store, give the store a new name. ${this.resetAdvice}`
       );
     const unused = [];
-    for (const topic of await this.#unusedTopics())
+    for (const topic of await this.#unusedTopics(offsets))
       if (!missing.includes(topic) && await this.#hasUnread(topic, offsets)) unused.push(topic);
     const stores = missing.flatMap((topic) => this.changelogs.get(topic)?.name ?? []);
     if (unused.length === 0) return void 0;
     return `${stores.length > 0 ? `Store ${stores.join(", ")}` : `Topic ${missing.join(", ")}`} would start empty, and nothing would read ${unused.join(", ")}. To keep a changelog, give its store the name in that topic.${joinAdvice(unused)} To empty a repartition topic, let the former topology catch up.`;
   }
-  /** The topics of application shop-v2 look like topics of application shop. */
-  async #unusedTopics() {
+  /** The topics of application shop-v2 look like topics of application shop. Only the offsets of shop show which are its own. */
+  async #unusedTopics(offsets) {
     const prefix = `${this.#settings.applicationId}-`;
+    const isOwn = ownTopicsOf(this.#settings.applicationId, offsets);
     const others = (await (0, import_api8.listGroups)(this.#cluster)).map(({ groupId }) => `${groupId}-`).filter((other) => other.length > prefix.length);
     return (await (0, import_api8.listTopics)(this.#cluster)).map(({ name }) => name).filter(
       (name) => name.startsWith(prefix) && /-(changelog|repartition|subscription-(registration|response)(-\d+)?-topic)$/i.test(name) && !this.#ids.has(name)
-    ).filter((name) => !others.some((other) => name.startsWith(other)));
+    ).filter((name) => isOwn(name) || !others.some((other) => name.startsWith(other)));
   }
   async #create(names, counts) {
     const { replicationFactor, topicConfigs, warn } = this.#settings;
@@ -8787,7 +8894,7 @@ var TaskSet = class {
       maxAheadMs: settings.maxAheadMs,
       badRecords,
       warn: settings.warnUntilAccepted,
-      refuse: settings.refuseUntilAccepted,
+      refuse: (message, subject) => settings.refuseUntilAccepted(`${message} ${topics.resetAdvice}`, subject),
       placements: /* @__PURE__ */ new Map(),
       maxRecordBytes: writer.producer.settings.maxRequestBytes - RECORD_OVERHEAD_BYTES,
       globals: new TaskState(

@@ -1,11 +1,12 @@
 /** Decodes the keys and values of Debezium's change events. A column gets the same JavaScript value from each converter. */
 import { Buffer } from 'node:buffer';
 import { type ColumnPast } from '../common/change-headers.js';
+import type { KeyNumbers } from './key-numbers.js';
 import { type Serde } from './serdes.js';
 import type { LastRecord } from './topology/plan.js';
 export type Fields = Record<string, unknown>;
 /** Without a serde, it reads what JsonConverter writes. */
-export declare function keyDecoder(serde: Serde<unknown> | undefined, isSchemaless: boolean): (bytes: Buffer) => unknown;
+export declare function keyDecoder(serde: Serde<unknown> | undefined, isSchemaless: boolean, numbers: KeyNumbers): (bytes: Buffer) => unknown;
 /** The decoded rows that a snapshot has read, as opposed to those of changes. */
 export declare const snapshotRows: WeakMap<Fields, {
     readonly writtenMs: number;

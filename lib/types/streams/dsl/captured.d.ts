@@ -1,5 +1,6 @@
 /** The options that read a topic of change events as its database table. */
 import { type NewestColumns } from '../change-events.js';
+import { KeyNumbers } from '../key-numbers.js';
 import { type Serde } from '../serdes.js';
 import { type Layout } from '../stores/layouts.js';
 import type { LastRecord, StreamRecord } from '../topology/plan.js';
@@ -24,6 +25,7 @@ interface Events {
     /** It leaves placeholders to the next steps. */
     readonly value: Serde<unknown>;
     readonly newestColumnsOf: (last: LastRecord) => NewestColumns;
+    readonly keyNumbers: KeyNumbers;
 }
 export declare function isCaptured(value: Serde<unknown> | undefined): boolean;
 /** Undefined unless the serde comes from `captured()`. */

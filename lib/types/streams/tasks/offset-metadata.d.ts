@@ -13,6 +13,11 @@ export declare const BEGAN_AT = "@began";
 export declare const CAPTURED_FROM = "@first";
 /** A changelog does not show the size of its windows. This short mark does, also to a process without the store's file. */
 export declare function shapeMark({ name, shape }: StorePlan): [name: string, value: number];
+/** Whether the offsets show that an internal topic is the application's. The mark of a shape outlasts its store. */
+export declare function ownTopicsOf(applicationId: string, offsets: readonly {
+    readonly topic: string;
+    readonly metadata: string;
+}[]): (topic: string) => boolean;
 /** Two digits, for the serdes of keys and values. The bytes of a long are also the bytes of some double. */
 export declare function formatMark(store: StorePlan): [name: string, value: number];
 export declare function encodeMetadata({ timeMs, marks }: OffsetMetadata): string;
