@@ -1,5 +1,7 @@
 /** Reads the lines of a file as it grows, like `tail -F`. A file that is cut or replaced by another is read from its beginning. */
-import { type FileHandle, open, stat } from 'node:fs/promises'
+import type { Stats } from 'node:fs'
+import { type FileHandle, lstat, open, readdir, stat } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 
@@ -10,18 +12,19 @@ import { encodingOf, type Line, LineSplitter, unitsOf, widthOf } from './line-sp
 
 const CHUNK_BYTES = 64 * 1024
 const POLL_MS = 100
-/** A file is known by its first bytes, because editors and copies give the same file another inode. */
-const HEAD_BYTES = 1024
+/** A file is known by its first bytes and the last ones read, because editors and copies give the same file another inode. */
+const EDGE_BYTES = 1024
 
 export class FollowedFile {
   readonly #file: string
   readonly #maxLineBytes: number
   readonly #encoding: string | undefined
   readonly #context: Pick<TaskContext<Settings>, 'signal' | 'log' | 'reportLoss'>
-  readonly #chunk = Buffer.allocUnsafe(CHUNK_BYTES)
   #splitter: LineSplitter | undefined
   #head: Buffer = Buffer.alloc(0)
   #checksum = 0
+  /** The splitter's last chunk, after the edge before it. */
+  #recent: Buffer = Buffer.alloc(0)
   #handle!: FileHandle
   /** What earlier tasks have read. Its lines are counted only for a message. */
   #skipped: { readonly bytes: number; lines?: number } = { bytes: 0 }
@@ -38,18 +41,20 @@ export class FollowedFile {
     this.#context = context
   }
 
-  /** For a line that `lines` has just given. `head` and `start` are checksums, which Java's connector ignores. */
-  offsetOf({ end: position }: Line): Flat {
-    return position < HEAD_BYTES
-      ? { position, start: this.#checksumUpTo(position) }
-      : { position, head: this.#checksum }
+  /** For a line that `lines` has just given. `start`, `head` and `tail` are checksums, which Java's connector ignores. */
+  offsetOf({ end: position }: Pick<Line, 'end'>): Flat {
+    if (position < EDGE_BYTES) return { position, start: crc32(this.#head.subarray(0, position)) }
+    const end = this.#recent.length - (this.#splitter!.position - position)
+    return { position, head: this.#checksum, tail: crc32(this.#recent.subarray(end - EDGE_BYTES, end)) }
   }
 
   /** The number in the file of a line that `lines` has just given. */
   async numberOf({ number }: Line): Promise<number> {
     if (this.#skipped.lines === undefined) {
+      const [splitter, { bytes: end }] = [this.#newSplitter(), this.#skipped]
       let count = 0
-      for await (const lines of this.#readTo(this.#newSplitter(), this.#skipped.bytes)) count += lines.length
+      for (let at = 0; at < end; at += CHUNK_BYTES)
+        count += splitter.add(await read(this.#handle, at, Math.min(end, at + CHUNK_BYTES))).length
       this.#skipped.lines = count
     }
     return this.#skipped.lines + number
@@ -65,16 +70,22 @@ export class FollowedFile {
           stat(this.#file).catch(() => undefined),
           this.#handle.stat(),
         ])
-        const head = await read(this.#handle, Buffer.alloc(HEAD_BYTES), 0)
-        if (this.#splitter && !this.#goesOn(head, opened.size, this.#splitter.position)) {
-          yield this.#splitter.finish()
+        const position = this.#splitter?.position ?? 0
+        const tail = this.#recent.subarray(-EDGE_BYTES)
+        const bytes = await read(this.#handle, position - tail.length, position + CHUNK_BYTES)
+        const head = await read(this.#handle, 0, EDGE_BYTES)
+        if (!startsWith(bytes, tail) || !startsWith(head, this.#head.subarray(0, position))) {
+          if (await this.#openRotated(this.offsetOf({ end: position }), position + 1)) continue
+          yield this.#splitter!.finish()
           this.#startAgain()
+          continue
         }
         this.#setHead(head)
         // The first two bytes tell the encoding.
-        if (head.length > 1 || head[0] === 0x0a)
-          yield* this.#readTo((this.#splitter ??= this.#newSplitter()), opened.size)
-        if (named !== undefined && named.ino !== opened.ino && named.size > 0) {
+        if (bytes.length > tail.length && (head.length > 1 || head[0] === 0x0a)) {
+          this.#recent = bytes
+          yield (this.#splitter ??= this.#newSplitter()).add(bytes.subarray(tail.length))
+        } else if (named !== undefined && named.ino !== opened.ino && named.size > 0) {
           await this.#handle.close()
           this.#handle = await this.#open()
         } else await sleep(POLL_MS, undefined, { signal: this.#context.signal })
@@ -88,46 +99,52 @@ export class FollowedFile {
     return new LineSplitter(this.#maxLineBytes, encodingOf(this.#head, this.#file, this.#encoding))
   }
 
-  async *#readTo(splitter: LineSplitter, size: number): AsyncGenerator<Line[]> {
-    while (splitter.position < size) {
-      const bytes = await read(
-        this.#handle,
-        this.#chunk.subarray(0, size - splitter.position),
-        splitter.position,
-      )
-      if (bytes.length === 0) return
-      yield splitter.add(bytes)
-    }
-  }
-
-  #goesOn(head: Buffer, size: number, position: number): boolean {
-    return size >= position && head.subarray(0, position).equals(this.#head.subarray(0, position))
-  }
-
-  async #resume({ position, head, start }: Flat): Promise<void> {
+  async #resume(stored: Flat): Promise<void> {
+    const { position } = stored
     if (typeof position !== 'number' || !Number.isSafeInteger(position) || position < 0)
       throw new Error(
         `The stored position in ${this.#file} is ${position}. Stop the connector, and set an offset such as {"position": 0}.`,
       )
     if (position === 0) return
-    this.#setHead(await read(this.#handle, Buffer.alloc(HEAD_BYTES), 0))
-    const encoding = encodingOf(this.#head, this.#file, this.#encoding)
-    const width = widthOf(encoding)
-    const last = await read(this.#handle, Buffer.alloc(width), Math.max(0, position - width))
-    const lineEnd = last.length === width ? unitsOf(last, encoding) : ''
-    const checksum = this.#checksumUpTo(position)
-    if (/[\r\n]/.test(lineEnd) && (head ?? start ?? checksum) === checksum) {
-      this.#splitter = new LineSplitter(this.#maxLineBytes, encoding, position, lineEnd === '\r')
-      this.#skipped = { bytes: position }
-    } else
-      this.#context.reportLoss(
-        'replaced',
-        `${this.#file} was cut or replaced while no task ran. The task reads it from its beginning. Any lines of the old file after byte ${position} are not in Kafka. To send them, type: tail -c +${position + 1} OLD_FILE >> ${this.#file}`,
-      )
+    if ((await fits(this.#handle, stored)) || (await this.#openRotated(stored, position))) {
+      this.#setHead(await read(this.#handle, 0, EDGE_BYTES))
+      const encoding = encodingOf(this.#head, this.#file, this.#encoding)
+      const tail = await read(this.#handle, position - EDGE_BYTES, position)
+      const width = widthOf(encoding)
+      const lineEnd = tail.length < width ? '' : unitsOf(tail.subarray(-width), encoding)
+      if (/[\r\n]/.test(lineEnd)) {
+        this.#splitter = new LineSplitter(this.#maxLineBytes, encoding, position, lineEnd === '\r')
+        this.#recent = tail
+        this.#skipped = { bytes: position }
+        return
+      }
+      await this.#handle.close()
+      this.#handle = await this.#open()
+    }
+    this.#context.reportLoss(
+      'replaced',
+      `${this.#file} was cut or replaced while no task ran. The task reads it from its beginning. Any lines of the old file after byte ${position} are not in Kafka. To send them, type: tail -c +${position + 1} OLD_FILE >> ${this.#file}`,
+    )
   }
 
-  #checksumUpTo(position: number): number {
-    return crc32(this.#head.subarray(0, position))
+  /** Goes on in the newest file such as app.log.1 or app.log-20260301, if the offset is its own. An older one would hide a gap. */
+  async #openRotated(offset: Flat, minBytes: number): Promise<boolean> {
+    if ((offset['head'] ?? offset['start']) === undefined) return false
+    const [folder, name] = [dirname(this.#file), basename(this.#file)]
+    let newest: { path: string; stats: Stats } | undefined
+    for (const other of await readdir(folder).catch(() => [])) {
+      if (!other.startsWith(name) || !/^[._-]\d/.test(other.slice(name.length))) continue
+      const path = join(folder, other)
+      const stats = await lstat(path).catch(() => undefined)
+      if (stats?.isFile() && stats.mtimeMs > (newest?.stats.mtimeMs ?? -1)) newest = { path, stats }
+    }
+    if (newest === undefined || newest.stats.size < minBytes) return false
+    const handle = await open(newest.path).catch(() => undefined)
+    if (handle === undefined) return false
+    const isOwn = await fits(handle, offset)
+    await (isOwn ? this.#handle : handle).close()
+    if (isOwn) this.#handle = handle
+    return isOwn
   }
 
   #setHead(head: Buffer): void {
@@ -137,6 +154,7 @@ export class FollowedFile {
 
   #startAgain(): void {
     this.#splitter = undefined
+    this.#recent = Buffer.alloc(0)
     this.#skipped = { bytes: 0 }
     this.#context.log.warn(`${this.#file} was cut or replaced. The task reads it from its beginning.`)
   }
@@ -158,6 +176,24 @@ export class FollowedFile {
   }
 }
 
-async function read(handle: FileHandle, buffer: Buffer, position: number): Promise<Buffer> {
-  return buffer.subarray(0, (await handle.read(buffer, 0, buffer.length, position)).bytesRead)
+/** An offset of Java's connector or of a person has no checksums, and one of 0.6 has no `tail`. */
+async function fits(handle: FileHandle, { position, start, head = start, tail }: Flat): Promise<boolean> {
+  const end = Number(position)
+  const first = await read(handle, 0, Math.min(end, EDGE_BYTES))
+  const last = await read(handle, end - EDGE_BYTES, end)
+  return (
+    last.length === Math.min(end, EDGE_BYTES) &&
+    (head ?? crc32(first)) === crc32(first) &&
+    (tail ?? crc32(last)) === crc32(last)
+  )
+}
+
+function startsWith(bytes: Buffer, start: Buffer): boolean {
+  return bytes.subarray(0, start.length).equals(start)
+}
+
+async function read(handle: FileHandle, from: number, to: number): Promise<Buffer> {
+  const start = Math.max(0, from)
+  const buffer = Buffer.allocUnsafe(to - start)
+  return buffer.subarray(0, (await handle.read(buffer, 0, buffer.length, start)).bytesRead)
 }

@@ -1,4 +1,5 @@
-import { appendFileSync, readFileSync, renameSync, truncateSync, writeFileSync } from 'node:fs'
+import { appendFileSync, copyFileSync, readFileSync, renameSync, truncateSync, utimesSync, writeFileSync } from 'node:fs'
+import { crc32 } from 'node:zlib'
 
 import { encodingOf, LineSplitter } from '../../../../connect/connectors/file/line-splitter.ts'
 import { fileSink } from '../../../../connect/connectors/file/sink.ts'
@@ -96,6 +97,64 @@ test.each([3, 300])(
     expect(second.context.flags.get('replaced')).toContain(`after byte ${4 * count} are not in Kafka`)
   },
 )
+
+describe('a file with the same first KiB as the one before', () => {
+  const exportOf = (word: string, rows: number) => 'header\n'.repeat(200) + `${word}\n`.repeat(rows)
+
+  test.each(['runs', 'is stopped'])('is read from its beginning if the task %s', async (state) => {
+    const file = newPath('export')
+    writeFileSync(file, exportOf('old', 5))
+    const first = follow(file)
+    await first.next(205)
+    writeFileSync(file, exportOf('new', 6))
+    const { next } = state === 'runs' ? first : follow(file, first.positions)
+    expect(await next(1)).toHaveLength(206)
+  })
+
+  test('is continued from an offset of 0.6, which has no checksum of the last bytes', async () => {
+    const file = newPath('export')
+    writeFileSync(file, exportOf('old', 1))
+    const offset = { position: 1400, head: crc32(exportOf('old', 1).slice(0, 1024)) }
+    expect(await follow(file, [{ partition: { filename: file }, offset }]).next(1)).toEqual(['old'])
+  })
+})
+
+describe('the unread lines of a rotated file', () => {
+  async function rotated(rotate: (from: string, to: string) => void) {
+    const file = newPath('log')
+    writeFileSync(file, 'old\n'.repeat(20_000))
+    const first = follow(file)
+    await first.next(20_000)
+    appendFileSync(file, 'unread\n')
+    rotate(file, `${file}.1`)
+    writeFileSync(file, 'new\n')
+    return { file, first }
+  }
+
+  test.each([renameSync, copyFileSync])('arrive if no task ran', async (rotate) => {
+    const { file, first } = await rotated(rotate)
+    const { next, context } = follow(file, first.positions)
+    expect(await next(1)).toEqual(['unread'])
+    expect(await next(1)).toEqual(['new'])
+    expect([...context.flags]).toEqual([])
+  })
+
+  test('arrive if it was copied and cut while the task ran', async () => {
+    const { first } = await rotated(copyFileSync)
+    expect(await first.next(1)).toEqual(['unread'])
+    expect(await first.next(1)).toEqual(['new'])
+  })
+
+  test('are reported after two rotations', async () => {
+    const { file, first } = await rotated(renameSync)
+    renameSync(`${file}.1`, `${file}.2`)
+    utimesSync(`${file}.2`, 0, 0)
+    writeFileSync(`${file}.1`, 'between\n')
+    const { next, context } = follow(file, first.positions)
+    expect(await next(1)).toEqual(['new'])
+    expect(context.flags.get('replaced')).toContain('are not in Kafka')
+  })
+})
 
 test('a line of 100 MB is reported with its place, and the lines around it arrive', async () => {
   const file = newPath('long')
