@@ -37,7 +37,15 @@ export interface Schema {
   /** Why a consumer with this schema cannot read every record of `writer`, which has the same type. */
   problemsReading(writer: Schema, options?: { readonly isLenient?: boolean | undefined }): Problem[]
   misreadings(writer: Schema): Misreading[]
+  /** Protobuf only. */
+  numbering?(): Numbering
   codec(options?: CodecOptions): Codec
+}
+
+export interface Numbering {
+  /** The key is like "2 of shop.Order". Only the number of an enum value can have several names. */
+  readonly names: ReadonlyMap<string, readonly string[]>
+  readonly isFromConnect: boolean
 }
 
 export interface Identity {

@@ -29,7 +29,9 @@ export async function incompatibilities(
   } = configOf(state, subject)
   if (level === 'NONE') return []
   const groupOf = ({ metadata }: Definition): unknown => group && metadata?.properties?.[group]
-  const earlier = (only ? [only] : state.versionsOf(subject)).filter((one) => groupOf(one) === groupOf(fresh))
+  const isInGroup = (one: Version): boolean => groupOf(one) === groupOf(fresh)
+  const versions = state.versionsOf(subject).filter(isInGroup)
+  const earlier = only ? [only].filter(isInGroup) : versions
   const source = sourceOf(state, fresh)
   const isLenient = compatibilityPolicy && compatibilityPolicy === 'LENIENT'
   const latest = earlier.at(-1)
@@ -71,13 +73,44 @@ export async function incompatibilities(
       )
     }
     if (problems.length > 0) return shortened(problems)
-    if (changes.length > 0)
-      return [
-        ...shortened(changes),
-        `Undo that change, and add a new field if you need one. If each consumer reads a record with its writer's schema, send {"compatibilityPolicy":"LENIENT"} to the registry with PUT /config/${encodeURIComponent(subject)}.`,
-      ]
+    if (changes.length > 0) return withAdvice(changes, subject)
   }
-  return []
+  if (source.type !== 'PROTOBUF' || (only && only.version !== versions.at(-1)?.version)) return []
+  const reused = (await reusedNumbers(state, judge, source, versions)).filter(isRefused)
+  return reused.length === 0 ? [] : withAdvice(reused.map(({ what }) => what), subject)
+}
+
+/** A number that changes its name from one version to the next is a rename. After a version without it, it is another field. */
+async function reusedNumbers(
+  state: State,
+  judge: Judge,
+  source: Source,
+  versions: readonly Version[],
+): Promise<Misreading[]> {
+  const { names, isFromConnect } = await judge('numbering', source)
+  const unseen = new Map(names)
+  const found: Misreading[] = []
+  for (const old of versions.toReversed()) {
+    if (unseen.size === 0 || typeOf(old) !== source.type) break
+    const numbering = await judge('numbering', sourceOf(state, old)).catch((error: unknown) => {
+      if (!isInvalidSchema(error)) throw error
+    })
+    for (const [place, former] of numbering?.names ?? []) {
+      const own = unseen.get(place)
+      unseen.delete(place)
+      if (own === undefined || old === versions.at(-1) || own.some((name) => former.includes(name))) continue
+      const what = `The number ${place} belongs to ${former[0]} in version ${old.version}, and to ${own[0]} in the new one. Protobuf's libraries read by number, so they get wrong values.`
+      found.push({ what, isCertain: true, isFromConnect })
+    }
+  }
+  return found
+}
+
+function withAdvice(changes: readonly string[], subject: string): string[] {
+  return [
+    ...shortened(changes),
+    `Undo that change, and add a new field if you need one, in Protobuf with an unused number. If each consumer reads a record with its writer's schema, send {"compatibilityPolicy":"LENIENT"} to the registry with PUT /config/${encodeURIComponent(subject)}.`,
+  ]
 }
 
 function shortened(messages: readonly string[]): string[] {

@@ -65,6 +65,7 @@ const QUESTIONS = {
   problems: (reader: Source, writer: Source, isLenient: boolean | undefined) =>
     parse(reader).problemsReading(parse(writer), { isLenient }),
   misreadings: (reader: Source, writer: Source) => parse(reader).misreadings(parse(writer)),
+  numbering: (source: Source) => parse(source).numbering!(),
 }
 
 export type Questions = typeof QUESTIONS

@@ -3,12 +3,15 @@ import {
   type DescEnum,
   type DescEnumValue,
   type DescField,
+  type DescFile,
   type DescMessage,
   getOption,
   ScalarType,
 } from '@bufbuild/protobuf'
+import { nestedTypes } from '@bufbuild/protobuf/reflect'
 
 import { type Meaning, meaningOf } from '../../../common/logical-types.ts'
+import type { Numbering } from '../format.ts'
 
 /** A field or an enum value whose name has another number for the reader. A new name for the same number is only a rename. */
 export interface Renumbered {
@@ -49,6 +52,23 @@ function retires(type: DescMessage | DescEnum, number: number): boolean {
 
 export function numbersText({ written, read }: Renumbered): string {
   return `the number ${written} for the writer, and ${read} for the reader`
+}
+
+/** Whether it is Debezium's change event, or the row or key of one. Confluent's converter leaves no other sign. */
+export function isCaptured({ proto, messages: [first] }: DescFile): boolean {
+  if (first?.name === 'Envelope') return ['before', 'after', 'op'].every((name) => name in first.field)
+  return proto.package.includes('.') && ['Value', 'Key'].includes(first?.name ?? '')
+}
+
+export function numberingOf(file: DescFile): Numbering {
+  const names = new Map<string, string[]>()
+  for (const type of nestedTypes(file))
+    if (type.kind === 'message' || type.kind === 'enum')
+      for (const { number, name } of membersOf(type)) {
+        const place = `${number} of ${type.typeName}`
+        names.set(place, [...(names.get(place) ?? []), name])
+      }
+  return { names, isFromConnect: isCaptured(file) }
 }
 
 /** Converters put Connect's name into Confluent's option. Text and messages say by themselves what they are. */

@@ -7,7 +7,7 @@ import {
 
 import type { Problem } from '../format.ts'
 import { type Misreading, misreadingOf } from '../../../common/logical-types.ts'
-import { meaningOfField, numbersText, type Renumbered, renumbered } from './changes.ts'
+import { isCaptured, meaningOfField, numbersText, type Renumbered, renumbered } from './changes.ts'
 import { limitsOf, typeWord, within } from './source.ts'
 
 /** The types of one row have the same bytes. */
@@ -179,7 +179,7 @@ export function compareFiles(
     else if (isNarrower(read, written))
       misreadings.push({
         what: `The field ${path} is ${typeOf(written)} for the writer, and ${typeOf(read)} for the reader. Protobuf's libraries get a wrong value for a number that does not fit.`,
-        isCertain: false,
+        isCertain: true,
       })
   }
 
@@ -226,5 +226,6 @@ export function compareFiles(
   }
   compareLists(reader.messages, writer.messages)
   for (const [read, written] of used) compareMessages(read, written)
-  return { problems, misreadings }
+  const mark = isCaptured(reader) && isCaptured(writer) && { isFromConnect: true }
+  return { problems, misreadings: misreadings.map((one) => ({ ...one, ...mark })) }
 }

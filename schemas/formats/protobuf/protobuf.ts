@@ -8,10 +8,12 @@ import {
   type CodecOptions,
   type Format,
   type Identity,
+  type Numbering,
   type Problem,
   type References,
   type Schema,
 } from '../format.ts'
+import { numberingOf } from './changes.ts'
 import { ProtobufCodec } from './codec.ts'
 import { compareFiles } from './compare.ts'
 import { isBase64, readFile, type LinkedFile } from './files.ts'
@@ -50,6 +52,10 @@ export class ProtobufSchema implements Schema {
 
   misreadings(writer: Schema): Misreading[] {
     return compareFiles(this.linked.file, linkedOf(writer).file).misreadings
+  }
+
+  numbering(): Numbering {
+    return numberingOf(this.linked.file)
   }
 
   codec(options: CodecOptions = {}): ProtobufCodec {

@@ -98,6 +98,7 @@ describe('a field that changes its meaning', () => {
       proto('E e = 1; enum E { A = 0; C = 1; B = 2; }'),
       'value B',
     ],
+    ['narrower', proto('int64 a = 1;'), proto('int32 a = 1;'), 'M.a is int64 in version 1, and int32 in the new'],
   ])('is refused, until the advice is followed: %s', async (subject, first, second, words) => {
     await post(subject, first)
     expect((await registry.ask(`POST /compatibility/subjects/${subject}/versions`, second)).body).toEqual({
@@ -115,13 +116,63 @@ describe('a field that changes its meaning', () => {
     ['local', avro(time('timestamp-millis')), avro(time('local-timestamp-millis'))],
     ['custom', avro(time('cents')), avro(time('euro-cents'))],
     ['precision', avro(decimal(2)), avro(decimal(2, { precision: 18 }))],
-    ['wider', proto('int32 a = 1;'), proto('int64 a = 1;')],
     ['replaced', proto('int32 a = 1;'), proto('reserved 1; int32 a = 2;')],
     ['migrated', avro(decimal(2, byConnect)), avro(decimal(4, byConnect))],
   ])('passes without a proof, and from Connect: %s', async (subject, first, second) => {
     await registry.ask(`PUT /config/${subject}`, { compatibility: 'FULL' })
     await post(subject, first)
     expect((await post(subject, second)).status).toBe(200)
+  })
+
+  /** Returns the refusal of the last version, or undefined. */
+  async function refusalOf(subject: string, versions: object[]): Promise<string | undefined> {
+    for (const version of versions.slice(0, -1)) expect((await post(subject, version)).status).toBe(200)
+    return (await post(subject, versions.at(-1)!)).body.message
+  }
+
+  test.each([
+    ['field', ['string a = 1; string b = 2;', 'string a = 1;', 'string a = 1; int32 c = 2;'], '2 of M belongs to b in version 1, and to c'],
+    ['value', ['enum E { A = 0; B = 1; }', 'enum E { A = 0; }', 'enum E { A = 0; C = 1; }'], '1 of M.E belongs to B in version 1'],
+  ])('is refused for the number of a removed %s, until the advice is followed', async (subject, versions, words) => {
+    const message = await refusalOf(subject, versions.map((text) => proto(text)))
+    expect(message).toContain(words)
+    const [, config, request] = /send (\{.*\}) to the registry with (PUT \S+)\.$/.exec(message!)!
+    expect((await post(subject, proto(versions[2]!.replace(/(c =) \d/i, '$1 3')))).status).toBe(200)
+    await registry.ask(request!, JSON.parse(config!))
+    expect((await post(subject, proto(versions[2]!))).status).toBe(200)
+  })
+
+  test.each([
+    ['wider', ['int32 a = 1;', 'int64 a = 1;']],
+    ['renamed', ['string a = 1;', 'string b = 1;', 'string c = 1; string d = 2;']],
+    ['restored', ['string a = 1;', 'string b = 1;', '', 'string b = 1; string c = 2;']],
+  ])('passes in Protobuf: %s', async (subject, versions) => {
+    expect(await refusalOf(subject, versions.map((text) => proto(text)))).toBeUndefined()
+  })
+
+  /** Confluent's ProtobufConverter numbers the columns in their order. */
+  describe.each<[string, (row: string) => string]>([
+    ['events', (row) => `message Envelope { Value before = 1; Value after = 2; string op = 3; ${row} }`],
+    ['rows', (row) => row],
+  ])("of Debezium's %s", (kind, wrap) => {
+    const table = (columns: string) => {
+      const fields = columns.split(', ').map((column, index) => `${column} = ${index + 1};`)
+      const row = `message Value { ${fields.join(' ')} }`
+      return { schemaType: 'PROTOBUF', schema: `syntax = "proto3"; package shop.public.users; ${wrap(row)}` }
+    }
+    const migrations = [
+      'int64 id, string name, string fax, string city',
+      'int64 id, string name, string fax, string city, string zip',
+      'int64 id, string name, string city, string zip',
+      'int64 id, string name, string city, string zip, string email',
+      'int32 id, string name, string city, string zip, string email',
+    ].map(table)
+
+    test('stops no capture, unless the policy is STRICT', async () => {
+      expect(await refusalOf(kind, migrations)).toBeUndefined()
+      await registry.ask(`PUT /config/strict-${kind}`, { compatibilityPolicy: 'STRICT' })
+      expect(await refusalOf(`strict-${kind}`, migrations.slice(0, 3))).toContain('city has the number 4')
+    })
   })
 
   test('is refused for older consumers, and with the policy STRICT also from Connect', async () => {

@@ -92,7 +92,8 @@ describe('serdes', () => {
   })
 
   test('a new version that other libraries would misread gets a warning if the registry accepts it', async () => {
-    await direct().request('PUT', '/config/scaled-value', { compatibilityPolicy: 'LENIENT' })
+    for (const topic of ['scaled', 'signed'])
+      await direct().request('PUT', `/config/${topic}-value`, { compatibilityPolicy: 'LENIENT' })
     const warnings: string[] = []
     const onWarning = (text: string): void => void warnings.push(text)
     for (const [scale, unit, type] of [
