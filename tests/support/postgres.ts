@@ -126,6 +126,12 @@ export class PostgresServer {
     await this.start()
   }
 
+  /** Starts the server again as a hot standby, whose primary is away. */
+  async becomeStandby(): Promise<void> {
+    this.#write('data/standby.signal', '')
+    await this.restart()
+  }
+
   /** Runs pg_upgrade, and starts the new server on the same port. */
   async upgrade({ bin }: Postgres): Promise<void> {
     const checksums = (await this.query<{ data_checksums: string }>('SHOW data_checksums'))[0]!.data_checksums

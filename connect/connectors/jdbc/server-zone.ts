@@ -12,10 +12,10 @@ export function serverSeconds(database: Database): Promise<number> {
 
 export const offsetText = (seconds: number): string => `UTC${seconds < 0 ? '' : '+'}${seconds / 3600}`
 
-/** The zone for MySQL's TIMESTAMP columns: db.timezone, or else the zone of the URL. The task warns if neither fits the server. */
+/** The zone for MySQL's TIMESTAMP columns: db.timezone, or else the zone of the URL. One of them must fit the server. */
 export async function sessionZone(
   database: Database,
-  { settings, properties, flag }: Context,
+  { settings, properties }: Context,
 ): Promise<TimeZone> {
   const {
     'connection.url': { parameters },
@@ -26,13 +26,10 @@ export async function sessionZone(
   const zone = (properties['db.timezone'] ? [usual, ofUrl] : [ofUrl, usual]).find(
     (one) => one?.offsetSeconds === seconds,
   )
-  flag(
-    'zone',
-    zone
-      ? undefined
-      : `The server is at ${offsetText(seconds)}, but db.timezone is ${usual.name}. So the times of TIMESTAMP columns are wrong. Add the server's zone to connection.url, as in serverTimezone=Asia/Shanghai.`,
+  if (zone) return zone
+  throw new Error(
+    `The server is at ${offsetText(seconds)}, but db.timezone is ${usual.name}. So the times of TIMESTAMP columns would be wrong. Add the server's zone to connection.url, as in serverTimezone=Asia/Shanghai.`,
   )
-  return zone ?? usual
 }
 
 /** Java's drivers also take words such as SERVER. */

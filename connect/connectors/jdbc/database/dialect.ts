@@ -94,6 +94,8 @@ export interface Session {
   alterStatement(table: string, change: ColumnChange): Promise<string>
   /** How far the server's own zone is ahead of UTC now, in seconds. */
   zoneSeconds(): Promise<number>
+  /** Whether the rows are written on another server. */
+  isReplica(): Promise<boolean>
   /** Those of other sessions. Undefined if the user may not see them. */
   openTransactions(): Promise<OpenTransaction[] | undefined>
   end(): Promise<void>

@@ -239,6 +239,9 @@ function sessionOf(connection: Connection): Session {
     },
     zoneSeconds: async () =>
       Number((await query('SELECT TIMESTAMPDIFF(SECOND, UTC_TIMESTAMP(), NOW())'))[0]![0]),
+    // The state of replication needs another right, and a writable server may replicate too.
+    isReplica: async () =>
+      (await query('SELECT @@read_only, @@innodb_read_only'))[0]!.some((value) => !/^(0|OFF)$/.test(value!)),
     async openTransactions() {
       try {
         // A statement takes its time and its ids before InnoDB knows it.

@@ -185,6 +185,7 @@ function sessionOf(client: Client): Session {
       return `ALTER TABLE ${table} ALTER ${name} ${type ? `TYPE ${type} USING ${name}::${type}` : 'DROP NOT NULL'}`
     },
     zoneSeconds: async () => Number((await query(ZONE))[0]![0]),
+    isReplica: async () => (await query('SELECT pg_is_in_recovery()'))[0]![0] === 't',
     async openTransactions() {
       return (await query(TRANSACTIONS)).map(([id, pid, isWriting, start]) => ({
         id: id!,

@@ -18,6 +18,8 @@ import { queryOf, type SETTINGS } from './settings.ts'
 /** Bounds the cost of a recount, as after the first load of a large table. */
 const MAX_RECOUNTED_ROWS = 1_000_000
 
+const CACHED_SEQUENCE = `SELECT name FROM pg_get_serial_sequence($1, $2) name JOIN pg_sequence ON seqrelid = name::regclass WHERE seqcache > 1`
+
 /** A place, and how many rows the reader had read there. */
 interface Checkpoint {
   readonly place: Place
@@ -60,7 +62,7 @@ export class InputReader {
 
   async *read(open: readonly OpenTransaction[]): AsyncGenerator<SourceItem[], 'done' | 'more' | 'blocked'> {
     const { settings } = this.#context
-    const select = `SELECT ${this.#columns!.map(({ name }) => this.#database.quote(name)).join()} FROM ${this.#input.from}`
+    const select = this.#selectSql
     if (settings.mode === 'bulk') {
       for await (const rows of this.#stream(queryOf(settings) ?? select)) yield this.#recordsOf(rows)
       return 'done'
@@ -77,35 +79,65 @@ export class InputReader {
     return this.#place !== before && settings['query.suffix'] !== '' ? 'more' : 'done'
   }
 
-  /** Warns of rows that the polls do not find. Call it between polls. */
-  async checkMissedRows(): Promise<void> {
+  /** Sends or names the rows that the polls do not find. Call it between polls. */
+  async *checkMissedRows(): AsyncGenerator<SourceItem[]> {
     if (this.#checkpoints.length === 0) return
-    await this.#recount()
+    const range = await this.#recount()
+    if (range !== undefined) {
+      const sql = `${this.#selectSql} ${range} ${this.#order.orderBy}`
+      for await (const rows of this.#stream(sql, '')) yield this.#recordsOf(rows)
+    }
     if (this.#hasUnreachableRows) return
-    const sql = `SELECT 1 FROM ${this.#input.from} ${this.#order.unreachable} LIMIT 1`
-    this.#hasUnreachableRows = (await this.#database.query(this.#purpose, sql)).length > 0
-    if (this.#hasUnreachableRows)
-      this.#context.log.warn(
-        `The source skips rows of ${this.#input.name} whose id or timestamp is null, infinite or 0000-00-00. Correct the rows ${this.#order.unreachable}.`,
-      )
+    const { settings, log } = this.#context
+    const { unreachable } = this.#order
+    this.#hasUnreachableRows = await this.#select(`1 FROM ${this.#input.from} ${unreachable} LIMIT 1`).then(Boolean)
+    if (!this.#hasUnreachableRows) return
+    const rows = `rows of ${this.#input.name} whose id or timestamp is null, infinite or 0000-00-00. Correct the rows ${unreachable}.`
+    if (settings['validate.non.null'])
+      throw new Error(`No poll finds the ${rows} To leave them out, set validate.non.null=false.`)
+    log.warn(`The source skips ${rows}`)
   }
 
-  /** Updates and deletes only remove rows from a range that was read. So additional rows there have appeared behind the offset. */
-  async #recount(): Promise<void> {
+  /**
+   * Updates and deletes only remove rows from a range that was read. So additional rows there have appeared behind the offset. Returns
+   * the WHERE of such a range.
+   */
+  async #recount(): Promise<string | undefined> {
     const now = { place: this.#place!, rowsRead: this.#rowsRead }
     if (now.rowsRead > this.#checkpoints.at(-1)!.rowsRead)
       this.#checkpoints = [...this.#checkpoints.slice(-2), now]
     const from = this.#checkpoints.find(({ rowsRead }) => now.rowsRead - rowsRead <= MAX_RECOUNTED_ROWS)!
     const read = now.rowsRead - from.rowsRead
-    if (read === 0) return
+    if (read === 0) return undefined
     const range = this.#order.range(from.place, now.place)
     const missed = Number(await this.#select(`COUNT(*) FROM ${this.#input.from} ${range}`)) - read
-    if (missed <= 0) return
+    if (missed <= 0) return undefined
     this.#checkpoints = [now]
     this.#context.reportLoss(
       this.#input.name,
-      `The source has missed at least ${missed} of the rows of ${this.#input.name} ${range}, because they appeared after it had read later rows. To prevent this, use mode=timestamp+incrementing and raise timestamp.delay.interval.ms (docs/connectors/jdbc.md#slow-transactions). To read the missed rows, reset the connector's offsets, which writes all other rows a second time.`,
+      `The source had missed at least ${missed} of the rows of ${this.#input.name} ${range}, because they appeared after it had read later rows. It sends all rows of that range again, but may not notice each such row. To prevent this, use mode=timestamp+incrementing and raise timestamp.delay.interval.ms (docs/connectors/jdbc.md#slow-transactions).`,
     )
+    return range
+  }
+
+  /** Each session of Postgres takes as many ids as the sequence caches, and uses them at any later time. */
+  async #checkSequence(): Promise<void> {
+    const { settings } = this.#context
+    if (
+      settings.mode !== 'incrementing' ||
+      !settings['wait.for.transactions'] ||
+      settings['connection.url'].system !== 'postgres' ||
+      !this.#input.path
+    )
+      return
+    const [cached] = await this.#database.query(this.#purpose, CACHED_SEQUENCE, [
+      this.#input.from,
+      this.#order.idName!,
+    ])
+    if (cached)
+      throw new Error(
+        `The sequence of ${this.#input.name} has a cache, so sessions write its ids out of order, and rows would be missed. To risk that, set wait.for.transactions=false. Otherwise run: ALTER SEQUENCE ${cached[0]} CACHE 1`,
+      )
   }
 
   /**
@@ -148,6 +180,11 @@ export class InputReader {
     this.#columns = columns
     this.#format = rowFormat(this.#input.path?.at(-1), columns, settings, zone)
     this.#order = new RowOrder(this.#database, this.#input, columns, settings)
+    await this.#checkSequence()
+  }
+
+  get #selectSql(): string {
+    return `SELECT ${this.#columns!.map(({ name }) => this.#database.quote(name)).join()} FROM ${this.#input.from}`
   }
 
   *#start(): Generator<SourceItem[]> {
@@ -211,11 +248,11 @@ export class InputReader {
   }
 
   async #select(what: string): Promise<string | null> {
-    return (await this.#database.query(this.#purpose, `SELECT ${what}`))[0]![0] ?? null
+    using _ = this.#context.waitsFor('the database. Look for locks there')
+    return (await this.#database.query(this.#purpose, `SELECT ${what}`))[0]?.[0] ?? null
   }
 
-  #stream(sql: string): AsyncIterable<Row[]> {
-    const { 'query.suffix': suffix, 'batch.max.rows': batchRows } = this.#context.settings
-    return this.#database.stream(this.#purpose, `${sql}\n${suffix}`, batchRows)
+  #stream(sql: string, suffix = this.#context.settings['query.suffix']): AsyncIterable<Row[]> {
+    return this.#database.stream(this.#purpose, `${sql}\n${suffix}`, this.#context.settings['batch.max.rows'])
   }
 }

@@ -38,8 +38,8 @@ export async function* poll(context: Context): AsyncGenerator<SourceItem[]> {
       for (const reader of readers) {
         using _ = context.waitsFor('the database. Look for locks there')
         await reader.takeMark()
-        if (isListingDue) await reader.checkMissedRows()
       }
+      if (isListingDue) for (const reader of readers) yield* reader.checkMissedRows()
       const open = readers.length > 0 ? await look() : []
       let pauseMs = settings['poll.interval.ms']
       for (const reader of readers) {
@@ -60,17 +60,22 @@ function transactionWatch(
   { settings, log, waitsFor }: Context,
 ): () => Promise<OpenTransaction[]> {
   let isOn = settings['wait.for.transactions'] && settings.mode !== 'bulk'
+  // The user has chosen a delay against slow transactions.
+  const hasDelay = settings.mode !== 'incrementing' && settings['timestamp.delay.interval.ms'] > 0
   let warnAtMs = new Map<string, number>()
   const waits = new Map<string, Disposable>()
   return async () => {
     if (!isOn) return []
+    if (!hasDelay && (await database.call('see whether it is a replica', (session) => session.isReplica())))
+      throw new Error(
+        `The database is read-only, like a replica. It does not show the open transactions of its primary, so rows of a slow one could be missed. Name the primary in connection.url${settings.mode === 'incrementing' ? '' : ', or set a delay above the longest transaction plus the lag, such as timestamp.delay.interval.ms=60000'}. To risk the loss, set wait.for.transactions=false.`,
+      )
     const all = await database.call('list the open transactions', (session) => session.openTransactions())
     if (all === undefined) {
-      if (settings.mode === 'incrementing' || settings['timestamp.delay.interval.ms'] === 0)
+      if (!hasDelay)
         throw new Error(
           `The database hides its open transactions, so rows of a slow transaction could be missed. To risk that, set wait.for.transactions=false. Otherwise run: GRANT PROCESS ON *.* TO ${database.quote(database.user)}`,
         )
-      // The user has chosen a delay against slow transactions.
       isOn = false
       return []
     }

@@ -21,6 +21,7 @@ const CLOCK_MARGIN_MS = 250
 const EARLIEST = '0001-01-02'
 
 export class RowOrder {
+  readonly idName: string | undefined
   readonly idSql: string | undefined
   readonly #timeSql: string | undefined
   readonly #idIndex: number
@@ -70,6 +71,7 @@ export class RowOrder {
         )
       : []
     const quoted = times.map(({ name }) => database.quote(name))
+    this.idName = id?.name
     this.idSql = id && database.quote(id.name)
     this.#timeSql = quoted.length > 1 ? `COALESCE(${quoted.join()})` : quoted[0]
     this.#idIndex = id ? columns.indexOf(id) : -1
@@ -120,7 +122,11 @@ export class RowOrder {
   between(place: Place, horizon: bigint): string {
     const [timeSql, idSql] = [this.#timeSql, this.idSql]
     const below = timeSql ? `${timeSql} < '${this.#endOf(horizon)}'` : `${idSql} <= ${horizon}`
-    return `WHERE ${below} AND ${this.#after(place)} ORDER BY ${[timeSql, idSql].filter(Boolean).join(', ')}`
+    return `WHERE ${below} AND ${this.#after(place)} ${this.orderBy}`
+  }
+
+  get orderBy(): string {
+    return `ORDER BY ${[this.#timeSql, this.idSql].filter(Boolean).join(', ')}`
   }
 
   /** WHERE for the rows after the first place, up to and including the row at the second. */

@@ -110,12 +110,12 @@ export const SETTINGS = {
   }),
   'wait.for.transactions': setting.boolean({
     default: true,
-    doc: 'Holds rows back while an open transaction may still add earlier ones (only in brokerkit).',
+    doc: 'Holds rows back while an open transaction may still add earlier ones, and refuses a replica or a cached sequence, where that is unknown (only in brokerkit).',
   }),
   ...KEEP_ORDER,
   'validate.non.null': setting.boolean({
     default: true,
-    doc: 'Refuses a table whose incrementing column or timestamp can be null.',
+    doc: 'Refuses a table whose incrementing column or timestamp can be null, and stops at rows that no poll finds.',
   }),
   'numeric.mapping': setting.choice(['none', 'precision_only', 'best_fit', 'best_fit_eager_double'], {
     optional: true,

@@ -41,7 +41,7 @@ await describeWith(mariadb, 'JDBC with MariaDB', (programs) => {
     expect(await scene.source(keys).ids(1)).toEqual([1])
   })
 
-  test("a TIMESTAMP follows the URL's zone, and a zone that does not fit causes a warning", async () => {
+  test("a TIMESTAMP follows the URL's zone, and a zone that does not fit stops the task", async () => {
     await scene.sql('CREATE TABLE zoned (id SERIAL, at TIMESTAMP NULL)')
     const [east, at] = ["sessionVariables=time_zone='%2B08:00'", new Date('2026-01-01T00:00:00Z')]
     const login = scene.login(`${east}&serverTimezone=Asia/Shanghai`)
@@ -53,9 +53,19 @@ await describeWith(mariadb, 'JDBC with MariaDB', (programs) => {
       'wait.for.transactions': 'false',
     }
     expect(await scene.source({ ...login, ...table }).rows(1)).toEqual([{ id: 1, at }])
-    const guessing = scene.source({ ...scene.login(east), ...table })
-    await guessing.rows(1)
-    expect(guessing.context.lines.join()).toContain('The server is at UTC+8')
+    const advice = /The server is at UTC\+8.* serverTimezone=Asia\/Shanghai/
+    expect(await scene.source({ ...scene.login(east), ...table }).failure()).toMatch(advice)
+    const sink = await scene.sink({ ...scene.login(east), ...TOLERANT })
+    await expect(sink.write(recordsOf('zoned', [{ at }]))).rejects.toThrow(advice)
+  })
+
+  test('a source stops at a read-only server, and reads after the advice', async () => {
+    await scene.sql('CREATE TABLE replicated (id SERIAL); INSERT INTO replicated VALUES (1)')
+    await scene.sql('SET GLOBAL read_only = ON')
+    scene.atEnd(() => scene.sql('SET GLOBAL read_only = OFF'))
+    const keys = { 'table.whitelist': 'replicated' }
+    const message = await scene.source(keys).failure()
+    expect(await scene.source({ ...keys, ...settingsIn(message) }).ids(1)).toEqual([1])
   })
 
   test('a table without transactions gets no row twice, and cannot have exactly.once', async () => {

@@ -28,6 +28,36 @@ await describeWith(postgres, 'JDBC with Postgres', (programs) => {
     ['INTERVAL', "'1 day'", 'string', '1 day'],
   ])
 
+  test('a source stops at a standby, and reads after each advice', async () => {
+    const standby = await startPostgres(programs)
+    scene.atEnd(() => standby.stop())
+    await standby.query("CREATE TABLE t (id SERIAL, at DATE NOT NULL); INSERT INTO t (at) VALUES ('2024-01-01')")
+    await standby.becomeStandby()
+    const byId = { ...scene.login('', standby.port), 'table.whitelist': 't' }
+    const byTime = { ...byId, mode: 'timestamp', 'timestamp.column.name': 'at' }
+    for (const keys of [byId, byTime]) {
+      const advice = Object.entries(settingsIn(await scene.source(keys).failure()))
+      expect(advice).toHaveLength(keys === byId ? 1 : 2)
+      for (const [key, value] of advice) expect(await scene.source({ ...keys, [key]: value }).ids(1)).toEqual([1])
+    }
+    expect(await scene.source({ ...byId, mode: 'bulk' }).ids(1)).toContain(1)
+  })
+
+  test('a source stops at a sequence that gives each session its own ids, and misses none after the advice', async () => {
+    await scene.sql('CREATE TABLE "Cached" ("Id" INT GENERATED ALWAYS AS IDENTITY (CACHE 10), id INT)')
+    const other = await scene.session()
+    await other('INSERT INTO "Cached" (id) VALUES (1)')
+    await scene.sql('INSERT INTO "Cached" (id) VALUES (2)')
+    const keys = { 'table.whitelist': 'Cached', ...(await scene.reader('"Cached"', 'of_cached')) }
+    const message = await scene.source(keys).failure()
+    expect(await scene.source({ ...keys, ...settingsIn(message) }).ids(2)).toEqual([1, 2])
+    await scene.sql(/ALTER SEQUENCE.*/.exec(message)![0])
+    const source = scene.source(keys)
+    await source.ids(2)
+    await other('INSERT INTO "Cached" (id) VALUES (3)')
+    expect(await source.ids(3)).toEqual([1, 2, 3])
+  })
+
   test.each([
     ['none', ['1', '1.50', '1.50']],
     ['precision_only', [1, '1.50', '1.50']],

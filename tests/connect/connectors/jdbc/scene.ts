@@ -58,11 +58,11 @@ export class Scene {
   }
 
   /** Makes a user who may only read the table. */
-  async reader(table: string): Promise<Properties> {
+  async reader(table: string, user = `of_${table}`): Promise<Properties> {
     await this.sql(
-      `CREATE USER of_${table} ${this.either('PASSWORD', 'IDENTIFIED BY')} 'word'; GRANT SELECT ON ${table} TO of_${table}`,
+      `CREATE USER ${user} ${this.either('PASSWORD', 'IDENTIFIED BY')} 'word'; GRANT SELECT ON ${table} TO ${user}`,
     )
-    return { 'connection.user': `of_${table}`, 'connection.password': 'word' }
+    return { 'connection.user': user, 'connection.password': 'word' }
   }
 
   atEnd(close: () => Promise<unknown>): void {
@@ -140,6 +140,10 @@ export class Scene {
         await waitUntil(() => Boolean(failure) || polls >= until, 'the task has polled again')
         if (failure) throw failure as Error
         return records().map(({ value }) => value as Fields)
+      },
+      async failure(): Promise<string> {
+        await waitUntil(() => Boolean(failure), 'the task has failed', 10_000)
+        return (failure as Error).message
       },
       async ids(count: number): Promise<unknown[]> {
         return (await this.rows(count)).map(({ id }) => id)

@@ -79,7 +79,7 @@ export function sourceCases(scene: Scene): void {
   )
 
   test.each(['incrementing', 'timestamp', 'timestamp+incrementing'])(
-    'mode=%s reports a row that appears behind its offset, but no update or delete',
+    'mode=%s sends a row that appears behind its offset, and repeats nothing for an update or delete',
     async (mode) => {
       const table = `behind_${mode.replace('+', '_')}`
       await create(table)
@@ -96,28 +96,32 @@ export function sourceCases(scene: Scene): void {
       await source.rows(2)
       expect([...source.context.flags]).toEqual([])
       await insert(2)
-      expect(await source.ids(2)).toEqual([1, 3])
-      expect([...source.context.flags.values()].join()).toContain('has missed at least 1 of the rows')
-      // After the advised reset, a task has no offset.
-      expect(await scene.source({ ...byTime(table, mode), 'db.timezone': 'UTC' }).ids(3)).toEqual([1, 2, 3])
+      expect(await source.ids(2)).toEqual([1, 3, 1, 2, 3])
+      expect(source.positions().at(-1)).toBe(source.items.at(-4))
+      expect([...source.context.flags.values()].join()).toContain('had missed at least 1 of the rows')
       source.context.flags.clear()
       await insert(4, 5)
-      await source.rows(4)
+      await source.rows(7)
       await scene.sql(`UPDATE ${table} SET at = '2024-02-01' WHERE id = 4; DELETE FROM ${table} WHERE id = 5`)
-      await source.rows(4)
+      await source.rows(7)
       expect([...source.context.flags]).toEqual([])
       expect(source.context.lines.join()).not.toContain('skips rows')
     },
   )
 
-  test('a row whose timestamp no poll finds causes one warning', async () => {
+  test('a row whose timestamp no poll finds stops the task, and after the advice causes one warning', async () => {
     await scene.sql(`CREATE TABLE timeless (id INT, at TIMESTAMP NULL);
       INSERT INTO timeless VALUES (1, '2024-01-01'), (2, ${scene.either("'infinity'", 'NULL')})`)
-    const source = scene.source({
-      ...byTime('timeless', 'timestamp'),
-      'validate.non.null': 'false',
+    const keys = {
+      mode: 'timestamp',
+      query: 'SELECT * FROM timeless',
+      'topic.prefix': 'timeless',
+      'timestamp.column.name': 'at',
       'table.poll.interval.ms': '0',
-    })
+    }
+    const message = await scene.source(keys).failure()
+    expect(await scene.sql(`SELECT id FROM timeless ${/WHERE .*'/.exec(message)![0]}`)).toEqual(['2'])
+    const source = scene.source({ ...keys, ...settingsIn(message) })
     expect(await source.ids(1)).toEqual([1])
     expect(source.context.lines.filter((line) => line.includes('skips rows'))).toHaveLength(1)
   })
