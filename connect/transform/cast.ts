@@ -37,16 +37,21 @@ function conversionTo(text: string): Conversion {
     value: (value, schema) => castTo(type, value, schema),
     schema(schema) {
       const { optional, default: usual = null } = schema
-      return { type, optional, default: usual === null ? undefined : castTo(type, usual, schema) }
+      // A default that does not fit is left out. Only a record with that value is bad.
+      return { type, optional, default: usual === null ? undefined : tryCast(type, usual, schema) }
     },
   }
 }
 
 export function castTo(type: CastType, value: Value, schema?: Schema): Value {
-  const result = type === 'string' ? textOf(value, schema) : scalarOf(type, value, schema)
+  const result = tryCast(type, value, schema)
   if (result === undefined)
     throw new Error(`The data is ${kindOf(value)} that does not fit the type ${type}.`)
   return result
+}
+
+function tryCast(type: CastType, value: Value, schema?: Schema): Value | undefined {
+  return type === 'string' ? textOf(value, schema) : scalarOf(type, value, schema)
 }
 
 function textOf(value: Value, schema?: Schema): string | undefined {

@@ -13,10 +13,7 @@ export function serverSeconds(database: Database): Promise<number> {
 export const offsetText = (seconds: number): string => `UTC${seconds < 0 ? '' : '+'}${seconds / 3600}`
 
 /** The zone for MySQL's TIMESTAMP columns: db.timezone, or else the zone of the URL. One of them must fit the server. */
-export async function sessionZone(
-  database: Database,
-  { settings, properties }: Context,
-): Promise<TimeZone> {
+export async function sessionZone(database: Database, { settings, properties }: Context): Promise<TimeZone> {
   const {
     'connection.url': { parameters },
     'db.timezone': usual,

@@ -98,7 +98,12 @@ describe('a field that changes its meaning', () => {
       proto('E e = 1; enum E { A = 0; C = 1; B = 2; }'),
       'value B',
     ],
-    ['narrower', proto('int64 a = 1;'), proto('int32 a = 1;'), 'M.a is int64 in version 1, and int32 in the new'],
+    [
+      'narrower',
+      proto('int64 a = 1;'),
+      proto('int32 a = 1;'),
+      'M.a is int64 in version 1, and int32 in the new',
+    ],
   ])('is refused, until the advice is followed: %s', async (subject, first, second, words) => {
     await post(subject, first)
     expect((await registry.ask(`POST /compatibility/subjects/${subject}/versions`, second)).body).toEqual({
@@ -131,23 +136,42 @@ describe('a field that changes its meaning', () => {
   }
 
   test.each([
-    ['field', ['string a = 1; string b = 2;', 'string a = 1;', 'string a = 1; int32 c = 2;'], '2 of M belongs to b in version 1, and to c'],
-    ['value', ['enum E { A = 0; B = 1; }', 'enum E { A = 0; }', 'enum E { A = 0; C = 1; }'], '1 of M.E belongs to B in version 1'],
-  ])('is refused for the number of a removed %s, until the advice is followed', async (subject, versions, words) => {
-    const message = await refusalOf(subject, versions.map((text) => proto(text)))
-    expect(message).toContain(words)
-    const [, config, request] = /send (\{.*\}) to the registry with (PUT \S+)\.$/.exec(message!)!
-    expect((await post(subject, proto(versions[2]!.replace(/(c =) \d/i, '$1 3')))).status).toBe(200)
-    await registry.ask(request!, JSON.parse(config!))
-    expect((await post(subject, proto(versions[2]!))).status).toBe(200)
-  })
+    [
+      'field',
+      ['string a = 1; string b = 2;', 'string a = 1;', 'string a = 1; int32 c = 2;'],
+      '2 of M belongs to b in version 1, and to c',
+    ],
+    [
+      'value',
+      ['enum E { A = 0; B = 1; }', 'enum E { A = 0; }', 'enum E { A = 0; C = 1; }'],
+      '1 of M.E belongs to B in version 1',
+    ],
+  ])(
+    'is refused for the number of a removed %s, until the advice is followed',
+    async (subject, versions, words) => {
+      const message = await refusalOf(
+        subject,
+        versions.map((text) => proto(text)),
+      )
+      expect(message).toContain(words)
+      const [, config, request] = /send (\{.*\}) to the registry with (PUT \S+)\.$/.exec(message!)!
+      expect((await post(subject, proto(versions[2]!.replace(/(c =) \d/i, '$1 3')))).status).toBe(200)
+      await registry.ask(request!, JSON.parse(config!))
+      expect((await post(subject, proto(versions[2]!))).status).toBe(200)
+    },
+  )
 
   test.each([
     ['wider', ['int32 a = 1;', 'int64 a = 1;']],
     ['renamed', ['string a = 1;', 'string b = 1;', 'string c = 1; string d = 2;']],
     ['restored', ['string a = 1;', 'string b = 1;', '', 'string b = 1; string c = 2;']],
   ])('passes in Protobuf: %s', async (subject, versions) => {
-    expect(await refusalOf(subject, versions.map((text) => proto(text)))).toBeUndefined()
+    expect(
+      await refusalOf(
+        subject,
+        versions.map((text) => proto(text)),
+      ),
+    ).toBeUndefined()
   })
 
   /** Confluent's ProtobufConverter numbers the columns in their order. */

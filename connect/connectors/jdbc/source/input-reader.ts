@@ -90,7 +90,9 @@ export class InputReader {
     if (this.#hasUnreachableRows) return
     const { settings, log } = this.#context
     const { unreachable } = this.#order
-    this.#hasUnreachableRows = await this.#select(`1 FROM ${this.#input.from} ${unreachable} LIMIT 1`).then(Boolean)
+    this.#hasUnreachableRows = await this.#select(`1 FROM ${this.#input.from} ${unreachable} LIMIT 1`).then(
+      Boolean,
+    )
     if (!this.#hasUnreachableRows) return
     const rows = `rows of ${this.#input.name} whose id or timestamp is null, infinite or 0000-00-00. Correct the rows ${unreachable}.`
     if (settings['validate.non.null'])

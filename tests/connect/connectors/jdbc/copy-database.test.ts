@@ -142,6 +142,60 @@ await describeWith(postgres, 'a copy of a database', (programs) => {
     120_000,
   )
 
+  test('Cast takes the usual columns of both sources, also those whose default does not fit', async () => {
+    const server = scene.keep(await startPostgres(programs))
+    const casts: [column: string, value: string, type: string, result: unknown][] = [
+      ['smallint DEFAULT 1', '0', 'boolean', false],
+      ['numeric(1) DEFAULT 0', '1', 'boolean', true],
+      ["char(1) DEFAULT 'N'", "'Y'", 'boolean', true],
+      ['char(5)', "'false'", 'boolean', false],
+      ["text DEFAULT 'unknown'", "'yes'", 'boolean', true],
+      ['text', 'NULL', 'boolean', null],
+      ['boolean DEFAULT false', 'true', 'int8', 1],
+      ['boolean', 'true', 'string', 'true'],
+      ['numeric(12,2) DEFAULT 0', '19.99', 'float64', 19.99],
+      ['numeric(12,2)', '19.90', 'string', '19.90'],
+      ['numeric(10)', '42', 'int32', 42],
+      ['bigint', '7', 'int32', 7],
+      ['float8', '0.1', 'float32', 0.1],
+      ["text DEFAULT ''", "'12'", 'int64', 12],
+      ['text', "'1.5'", 'float64', 1.5],
+      ['uuid', `'${UUID}'`, 'string', UUID],
+      ['date', "'1970-01-03'", 'int32', 2],
+    ]
+    await server.query(`CREATE TABLE casts (id serial PRIMARY KEY, ${casts.map(([column], at) => `c${at} ${column}`).join()});
+      INSERT INTO casts VALUES (1, ${casts.map(([, value]) => value).join()})`)
+    const { rest } = await scene.worker('standalone', {
+      ...CONVERTERS,
+      'value.converter.schemas.enable': 'false',
+    })
+    const cast = {
+      transforms: 'row,cast',
+      'transforms.row.type': 'ExtractNewRecordState',
+      'transforms.cast.type': 'org.apache.kafka.connect.transforms.Cast$Value',
+      'transforms.cast.spec': casts.map(([, , type], at) => `c${at}:${type}`).join(),
+    }
+    await rest.put('captured', connectorOf(server, 'captured', cast))
+    await rest.put('polled', {
+      'connector.class': 'JdbcSourceConnector',
+      'connection.url': `jdbc:postgresql://${server.host}:${server.port}/${server.database}`,
+      'connection.user': server.user,
+      'connection.password': server.password,
+      mode: 'incrementing',
+      'topic.prefix': 'polled.public.',
+      ...cast,
+    })
+    for (const name of ['polled', 'captured']) {
+      const topic = `${name}.public.casts`
+      await waitUntil(async () => {
+        expect((await rest.tasks(name))[0]?.trace).toBeUndefined()
+        return (await scene.values(topic)).length > 0
+      }, `${topic} has the row`)
+      const [row] = await scene.values(topic)
+      expect(Object.values(JSON.parse(row!))).toEqual([1, ...casts.map(([, , , result]) => result)])
+    }
+  }, 60_000)
+
   test('gets tables without a key after the advice of the source and of the sink', async () => {
     const server = scene.keep(await startPostgres(programs))
     await server.query(`CREATE SCHEMA copy; CREATE TABLE bare AS SELECT 1 AS id;

@@ -31,14 +31,17 @@ await describeWith(postgres, 'JDBC with Postgres', (programs) => {
   test('a source stops at a standby, and reads after each advice', async () => {
     const standby = await startPostgres(programs)
     scene.atEnd(() => standby.stop())
-    await standby.query("CREATE TABLE t (id SERIAL, at DATE NOT NULL); INSERT INTO t (at) VALUES ('2024-01-01')")
+    await standby.query(
+      "CREATE TABLE t (id SERIAL, at DATE NOT NULL); INSERT INTO t (at) VALUES ('2024-01-01')",
+    )
     await standby.becomeStandby()
     const byId = { ...scene.login('', standby.port), 'table.whitelist': 't' }
     const byTime = { ...byId, mode: 'timestamp', 'timestamp.column.name': 'at' }
     for (const keys of [byId, byTime]) {
       const advice = Object.entries(settingsIn(await scene.source(keys).failure()))
       expect(advice).toHaveLength(keys === byId ? 1 : 2)
-      for (const [key, value] of advice) expect(await scene.source({ ...keys, [key]: value }).ids(1)).toEqual([1])
+      for (const [key, value] of advice)
+        expect(await scene.source({ ...keys, [key]: value }).ids(1)).toEqual([1])
     }
     expect(await scene.source({ ...byId, mode: 'bulk' }).ids(1)).toContain(1)
   })

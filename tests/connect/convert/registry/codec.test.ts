@@ -3,10 +3,13 @@ import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
 
 import { defineSink, defineSource, type SinkRecord, type SourceRecord } from '../../../../connect/api.ts'
-import type { Schema } from '../../../../connect/plugin/data.ts'
+import { decimalSchema } from '../../../../connect/convert/decimal.ts'
+import type { Schema, Value } from '../../../../connect/plugin/data.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
 import { registryOf } from '../../../../connect/convert/registry/connection.ts'
-import { SchemaRegistry } from '../../../../schemas/serdes/registry-client.ts'
+import { avro, DataError, jsonSchema, protobuf, SchemaRegistry } from '../../../../schemas/api.ts'
+import { StreamsBuilder, TestDriver } from '../../../../streams/api.ts'
+import { runOurs } from '../../../cli/harness/in-process.ts'
 import { startTestRegistry, type TestRegistry } from '../../../support/registry.ts'
 import { waitUntil } from '../../../support/wait-until.ts'
 import { recordsOf } from '../../support/records-of.ts'
@@ -76,6 +79,7 @@ async function start(topic: string, converter: string, records: readonly Omit<So
     waitUntil(async () => JSON.stringify(await rest.tasks(name)).includes(text), `${name} says: ${text}`)
   return {
     says,
+    seen,
     source: (more: Properties = {}) =>
       rest.put(`to-${topic}`, { 'connector.class': 'List', ...keys, ...more }),
     sink: (more: Properties = {}) =>
@@ -207,6 +211,87 @@ test.each(['Avro', 'Protobuf', 'JsonSchema'])(
     await says(`to-unit${format}`, 'milliseconds, which is a different unit')
   },
 )
+
+describe.each([
+  ['Avro', avro],
+  ['Protobuf', protobuf],
+  ['JsonSchema', jsonSchema],
+])('after a migration of a column in %s', (format, serdeOf) => {
+  const time = (unit: string): Schema => ({ type: 'int64', name: `io.debezium.time.${unit}` })
+  const REFUSED = 'refused'
+
+  /** The old version has the first value, and the new one the others. Returns what each reader gets. */
+  async function migrated(name: string, [old, fresh]: [Schema, Schema], values: Value[]) {
+    const topic = name + format
+    const { source, sink, received, seen } = await start(
+      topic,
+      `${format}Converter`,
+      values.map((a, at) => ({
+        value: { a },
+        valueSchema: {
+          type: 'struct',
+          name: 'shop.Row',
+          fields: [{ name: 'a', schema: at === 0 ? old : fresh }],
+        },
+      })),
+    )
+    await source()
+    await sink()
+    await received(values.length)
+    expect(seen.map(({ value, valueSchema }) => [value, valueSchema])).toMatchObject(
+      values.map((a, at) => [{ a }, { fields: [{ schema: at === 0 ? old : fresh }] }]),
+    )
+    const records = await recordsOf(scene.bootstrap, topic)
+    const client = new SchemaRegistry({ urls: registry.url })
+    const [first, second] = await Promise.all(
+      [1, 2].map(async (version) => {
+        const { schema } = (await registry.ask(`GET /subjects/${topic}-value/versions/${version}`)).body
+        return serdeOf<{ a: unknown }>(client, { schema })
+      }),
+    )
+    const refused = (error: unknown) => (error instanceof DataError ? REFUSED : error)
+    const readWith = (serde: typeof first) =>
+      Promise.all(records.map(({ value }) => serde!.deserialize(value).then((row) => row!.a, refused)))
+    const { stdout } = await runOurs(
+      `kafka-console-consumer --bootstrap-server ${scene.bootstrap} --topic ${topic} --from-beginning --schemas --schema-registry ${registry.url} --exit-at-end`,
+    )
+    return { first: first!, second: second!, read: [await readWith(first), await readWith(second)], stdout }
+  }
+
+  test('no reader takes one unit for another', async () => {
+    const schemas: [Schema, Schema] = [time('Timestamp'), time('MicroTimestamp')]
+    const { first, second, read, stdout } = await migrated('units', schemas, [5, 7000, 7001])
+    expect(read).toEqual([
+      [5, 7, REFUSED],
+      [5000, 7000, 7001],
+    ])
+    expect(stdout).toBe('{"a":5}\n{"a":7000}\n{"a":7001}\n')
+
+    const builder = new StreamsBuilder()
+    builder.stream('in', { value: first }).to('out', { value: first })
+    const driver = await TestDriver.open(builder.build(), { topics: { in: { value: second } } })
+    driver.input('in').pipe({ a: 7000 })
+    expect(driver.output('out').readAll()).toMatchObject([{ value: { a: 7 } }])
+    expect(() => driver.input('in').pipe({ a: 7001 })).toThrow('cannot be converted')
+    driver.close()
+  })
+
+  test('no reader takes one scale for another', async () => {
+    const digits = ['1.50', '2.5001']
+    const { read, stdout } = await migrated('scales', [decimalSchema(2), decimalSchema(4)], digits)
+    // JSON Schema has the unscaled bytes, in Base64.
+    const [isBytes, bytes] = [format === 'JsonSchema', ['AJY=', 'Yak=']]
+    expect(read).toEqual(
+      isBytes
+        ? [
+            [bytes[0], REFUSED],
+            [REFUSED, bytes[1]],
+          ]
+        : [digits, digits],
+    )
+    for (const text of isBytes ? bytes : digits) expect(stdout).toContain(text)
+  })
+})
 
 test("a source may write with the latest version of its record's subject", async () => {
   const fields = [
