@@ -77,7 +77,12 @@ export async function incompatibilities(
   }
   if (source.type !== 'PROTOBUF' || (only && only.version !== versions.at(-1)?.version)) return []
   const reused = (await reusedNumbers(state, judge, source, versions)).filter(isRefused)
-  return reused.length === 0 ? [] : withAdvice(reused.map(({ what }) => what), subject)
+  return reused.length === 0
+    ? []
+    : withAdvice(
+        reused.map(({ what }) => what),
+        subject,
+      )
 }
 
 /** A number that changes its name from one version to the next is a rename. After a version without it, it is another field. */
