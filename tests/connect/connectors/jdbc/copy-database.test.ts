@@ -227,6 +227,8 @@ await describeWith(postgres, 'a copy of a database', (programs) => {
     const { trace } = (await rest.until('copy', 'FAILED'))[0]!
     const [, key, value] = /a primary key.* a snapshot.* set (\S+)=(\w+) until/.exec(trace!)!
     await server.query('ALTER TABLE whole ADD PRIMARY KEY (id); ALTER TABLE bare ADD PRIMARY KEY (id)')
+    // The source refuses a snapshot of a table that it has not found yet.
+    await scene.values('logs.public.bare', 1)
     await rest.call('POST', '/connectors/logs/snapshot?table=public.whole&table=public.bare')
     await rest.put('copy', { ...sink, [key!]: value! })
     await copyHas('whole', '2,3')
