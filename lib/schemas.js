@@ -2253,6 +2253,20 @@ function retires(type2, number2) {
 function numbersText({ written, read: read2 }) {
   return `the number ${written} for the writer, and ${read2} for the reader`;
 }
+function isCaptured({ proto, messages: [first] }) {
+  if (first?.name === "Envelope") return ["before", "after", "op"].every((name) => name in first.field);
+  return proto.package.includes(".") && ["Value", "Key"].includes(first?.name ?? "");
+}
+function numberingOf(file2) {
+  const names2 = /* @__PURE__ */ new Map();
+  for (const type2 of (0, import_reflect.nestedTypes)(file2))
+    if (type2.kind === "message" || type2.kind === "enum")
+      for (const { number: number2, name } of membersOf2(type2)) {
+        const place = `${number2} of ${type2.typeName}`;
+        names2.set(place, [...names2.get(place) ?? [], name]);
+      }
+  return { names: names2, isFromConnect: isCaptured(file2) };
+}
 function meaningOfField(field) {
   const isWrapper = /^google\.protobuf\.Int\d+Value$/.test(field.message?.typeName ?? "");
   if (field.proto.options === void 0 || !isWrapper && (field.scalar ?? import_protobuf.ScalarType.STRING) === import_protobuf.ScalarType.STRING)
@@ -2261,11 +2275,12 @@ function meaningOfField(field) {
   const { params } = meta ? (0, import_protobuf.getOption)(field, meta) : {};
   return meaningOf(params?.["connect.name"]);
 }
-var import_protobuf, membersOf2;
+var import_protobuf, import_reflect, membersOf2;
 var init_changes2 = __esm({
   "schemas/formats/protobuf/changes.ts"() {
     "use strict";
     import_protobuf = require("@bufbuild/protobuf");
+    import_reflect = require("@bufbuild/protobuf/reflect");
     init_logical_types();
     membersOf2 = (type2) => type2.kind === "enum" ? type2.values : type2.fields;
   }
@@ -3569,7 +3584,7 @@ function compareFiles(reader, writer) {
     else if (isNarrower(read2, written))
       misreadings.push({
         what: `The field ${path} is ${typeOf2(written)} for the writer, and ${typeOf2(read2)} for the reader. Protobuf's libraries get a wrong value for a number that does not fit.`,
-        isCertain: false
+        isCertain: true
       });
   }
   function changeOf(read2, written) {
@@ -3603,7 +3618,8 @@ function compareFiles(reader, writer) {
   }
   compareLists(reader.messages, writer.messages);
   for (const [read2, written] of used) compareMessages(read2, written);
-  return { problems, misreadings };
+  const mark = isCaptured(reader) && isCaptured(writer) && { isFromConnect: true };
+  return { problems, misreadings: misreadings.map((one) => ({ ...one, ...mark })) };
 }
 var import_wkt7, ALIKE, byOtherNumber, isAlike2, isRequired, byNumber;
 var init_compare2 = __esm({
@@ -3908,7 +3924,7 @@ function applyOption(option, source, names2, registry) {
   const last = fields.at(-1);
   if (!path[0].isExtension && path[0].name === "features" && syntaxOf(source.proto) !== "editions")
     fail2("needs an edition.");
-  if (last.fieldKind !== "list" && last.fieldKind !== "map" && isAlreadySet((0, import_reflect.reflect)(optionsType, options), fields))
+  if (last.fieldKind !== "list" && last.fieldKind !== "map" && isAlreadySet((0, import_reflect2.reflect)(optionsType, options), fields))
     fail2("is set twice.");
   if (last.scalar === import_protobuf2.ScalarType.BOOL && last.fieldKind !== "map" && value !== "true" && value !== "false")
     fail2("must be true or false.");
@@ -3933,7 +3949,7 @@ function isAlreadySet(message, [field, ...rest]) {
     return message.isSet(field) && isAlreadySet(message.get(field), rest);
   if (!(0, import_protobuf2.hasExtension)(message.message, field)) return false;
   const value = (0, import_protobuf2.getExtension)(message.message, field);
-  return !(0, import_protobuf2.isMessage)(value) || isAlreadySet((0, import_reflect.reflect)(field.message, value), rest);
+  return !(0, import_protobuf2.isMessage)(value) || isAlreadySet((0, import_reflect2.reflect)(field.message, value), rest);
 }
 function printOptions(owner, registry, nameOf3) {
   if (owner.options === void 0) return [];
@@ -3954,12 +3970,12 @@ function printOptions(owner, registry, nameOf3) {
     )
   );
 }
-var import_protobuf2, import_reflect, import_txtpb, import_wkt9, OPTION_TYPES, MAX_PATH, isCustom;
+var import_protobuf2, import_reflect2, import_txtpb, import_wkt9, OPTION_TYPES, MAX_PATH, isCustom;
 var init_options = __esm({
   "schemas/formats/protobuf/options.ts"() {
     "use strict";
     import_protobuf2 = require("@bufbuild/protobuf");
-    import_reflect = require("@bufbuild/protobuf/reflect");
+    import_reflect2 = require("@bufbuild/protobuf/reflect");
     import_txtpb = require("@bufbuild/protobuf/txtpb");
     import_wkt9 = require("@bufbuild/protobuf/wkt");
     init_nearest_key();
@@ -5044,6 +5060,7 @@ var init_protobuf = __esm({
     import_protobuf5 = require("@bufbuild/protobuf");
     import_wkt11 = require("@bufbuild/protobuf/wkt");
     init_format();
+    init_changes2();
     init_codec();
     init_compare2();
     init_files();
@@ -5074,6 +5091,9 @@ var init_protobuf = __esm({
       }
       misreadings(writer) {
         return compareFiles(this.linked.file, linkedOf(writer).file).misreadings;
+      }
+      numbering() {
+        return numberingOf(this.linked.file);
       }
       codec(options = {}) {
         return new ProtobufCodec(this.linked, linkedOf(options.reader ?? this), options);

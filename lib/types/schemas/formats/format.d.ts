@@ -34,7 +34,14 @@ export interface Schema {
         readonly isLenient?: boolean | undefined;
     }): Problem[];
     misreadings(writer: Schema): Misreading[];
+    /** Protobuf only. */
+    numbering?(): Numbering;
     codec(options?: CodecOptions): Codec;
+}
+export interface Numbering {
+    /** The key is like "2 of shop.Order". Only the number of an enum value can have several names. */
+    readonly names: ReadonlyMap<string, readonly string[]>;
+    readonly isFromConnect: boolean;
 }
 export interface Identity {
     /** Equal for all spellings of a schema. For Avro, it includes the referenced types. */
