@@ -2,7 +2,7 @@
 import type { TaskContext } from '../../plugin/plugins.ts'
 import type { CONNECTION } from './connection-settings.ts'
 import type { Database } from './database/database.ts'
-import { TimeZone } from './database/time-zone.ts'
+import { TimeZone, UTC } from './database/time-zone.ts'
 
 type Context = TaskContext<typeof CONNECTION>
 
@@ -12,7 +12,7 @@ export function serverSeconds(database: Database): Promise<number> {
 
 export const offsetText = (seconds: number): string => `UTC${seconds < 0 ? '' : '+'}${seconds / 3600}`
 
-/** The zone for MySQL's TIMESTAMP columns: db.timezone, or else the zone of the URL. One of them must fit the server. */
+/** The zone for MySQL's TIMESTAMP columns: db.timezone, the zone of the URL, or UTC. One of them must fit the server. */
 export async function sessionZone(database: Database, { settings, properties }: Context): Promise<TimeZone> {
   const {
     'connection.url': { parameters },
@@ -20,7 +20,7 @@ export async function sessionZone(database: Database, { settings, properties }: 
   } = settings
   const seconds = await serverSeconds(database)
   const ofUrl = zoneNamed(parameters.get('connectiontimezone') ?? parameters.get('servertimezone'))
-  const zone = (properties['db.timezone'] ? [usual, ofUrl] : [ofUrl, usual]).find(
+  const zone = (properties['db.timezone'] ? [usual, ofUrl, UTC] : [ofUrl, usual]).find(
     (one) => one?.offsetSeconds === seconds,
   )
   if (zone) return zone

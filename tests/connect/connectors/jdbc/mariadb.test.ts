@@ -53,6 +53,8 @@ await describeWith(mariadb, 'JDBC with MariaDB', (programs) => {
       'wait.for.transactions': 'false',
     }
     expect(await scene.source({ ...login, ...table }).rows(1)).toEqual([{ id: 1, at }])
+    const ofUtc = scene.source({ ...table, 'db.timezone': 'Asia/Tokyo' })
+    expect(await ofUtc.rows(1)).toEqual([{ id: 1, at }])
     const advice = /The server is at UTC\+8.* serverTimezone=Asia\/Shanghai/
     expect(await scene.source({ ...scene.login(east), ...table }).failure()).toMatch(advice)
     const sink = await scene.sink({ ...scene.login(east), ...TOLERANT })
