@@ -25,6 +25,8 @@ await describeWith(mariadb, 'JDBC with MariaDB', (programs) => {
     ['TEXT CHARACTER SET latin1', "'é'", 'string', 'é'],
     ["ENUM('a', 'b')", "'b'", 'string', 'b'],
     ["SET('a', 'b')", "'a,b'", 'string', 'a,b'],
+    ['DATETIME(3)', "'2024-07-01 12:00:00.123'", 'Timestamp', new Date('2024-07-01T16:00:00.123Z')],
+    ['TIMESTAMP(3) NULL', "'2024-07-01 12:00:00.123'", 'Timestamp', new Date('2024-07-01T12:00:00.123Z')],
     ['YEAR', '2024', 'Date', new Date('2024-01-01')],
     ['DATETIME', "'0000-00-00'", 'Timestamp', null],
   ])

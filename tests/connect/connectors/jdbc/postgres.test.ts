@@ -21,6 +21,7 @@ await describeWith(postgres, 'JDBC with Postgres', (programs) => {
     ['BYTEA', "'\\x00ff'", 'bytes', Buffer.of(0, 255)],
     ['FLOAT8', "'NaN'", 'float64', NaN],
     ['NUMERIC', '1.25', 'Decimal', '1.25'],
+    ['TIMESTAMP(3)', "'2024-07-01 12:00:00.123'", 'Timestamp', new Date('2024-07-01T16:00:00.123Z')],
     ['TIMESTAMPTZ', "'1850-01-01 00:00Z'", 'Timestamp', new Date('1850-01-01')],
     ['DATE', "'infinity'", 'Date', new Date('9999-12-31')],
     ['JSONB', "'[1]'", 'string', '[1]'],

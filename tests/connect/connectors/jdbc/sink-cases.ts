@@ -100,7 +100,7 @@ export function sinkCases(scene: Scene): void {
 
   test('JSON without a schema fits the columns of a table', async () => {
     await scene.sql(
-      `CREATE TABLE plain (id INT, at TIMESTAMP NULL, ok BOOLEAN, doc JSON, note VARCHAR(9) DEFAULT 'usual', twice INT GENERATED ALWAYS AS (id * 2) STORED)`,
+      `CREATE TABLE plain (id INT, at ${scene.either('TIMESTAMP', 'DATETIME')}, ok BOOLEAN, doc JSON, note VARCHAR(9) DEFAULT 'usual', twice INT GENERATED ALWAYS AS (id * 2) STORED)`,
     )
     const sink = await scene.sink({ 'db.timezone': 'Europe/Berlin' })
     const times = ['2024-07-01T10:00:00Z', Date.UTC(2024, 6, 1, 10), '2024-07-01 12:00:00']

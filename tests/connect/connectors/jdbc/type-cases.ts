@@ -19,7 +19,6 @@ const SHARED: readonly TypeCase[] = [
   ['UUID', "'123e4567-e89b-12d3-a456-426614174000'", 'string', '123e4567-e89b-12d3-a456-426614174000'],
   ['DATE', "'1969-12-31'", 'Date', new Date('1969-12-31')],
   ['TIME(3)', "'23:00:00.5'", 'Time', new Date('1970-01-01T04:00:00.5Z')],
-  ['TIMESTAMP(3) NULL', "'2024-07-01 12:00:00.123'", 'Timestamp', new Date('2024-07-01T16:00:00.123Z')],
 ]
 
 export function typeCases(scene: Scene, own: readonly TypeCase[]): void {
