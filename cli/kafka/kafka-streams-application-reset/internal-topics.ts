@@ -27,7 +27,10 @@ export async function topicsToDelete(session: Session, offsets: readonly GroupOf
   const groups = (await listGroups(cluster))
     .filter((group) => isConsumerGroup(group) || group.type === 'Streams')
     .map(({ groupId }) => groupId)
-  const [knowledge, isOwn] = [knowledgeOf(offsets), ownTopicsOf(applicationId, offsets)]
+  const [knowledge, isOwn] = [
+    knowledgeOf(offsets, topicsOf(given, 'input')),
+    ownTopicsOf(applicationId, offsets),
+  ]
   const otherIdsOf = (topic: string): string[] => (isOwn(topic) ? [] : longerIdsOf(applicationId, topic))
   const topics = wanted.filter((topic) => {
     const ids = otherIdsOf(topic)
@@ -66,12 +69,14 @@ function longerIdsOf(applicationId: string, topic: string): string[] {
 }
 
 /** Our applications list `all` their topics in their offsets. Java lists only `some`: those that it reads. A tool's offsets say nothing. */
-function knowledgeOf(offsets: readonly GroupOffset[]): 'all' | 'some' | 'none' {
+function knowledgeOf(offsets: readonly GroupOffset[], inputs: readonly string[]): 'all' | 'some' | 'none' {
   const committed = offsets.filter(({ metadata }) => decodeMetadata(metadata))
   const isOurs = committed.some(({ offset, metadata }) =>
     decodeMetadata(metadata)!.marks.some(([name, value]) => name.startsWith(STEPS) && value === offset),
   )
-  if (isOurs && committed.length === offsets.length) return 'all'
+  // An input that is deleted takes its offsets along, and with them the names of its stores.
+  const hasAll = inputs.length > 0 && inputs.every((input) => offsets.some(({ topic }) => topic === input))
+  if (isOurs && hasAll && committed.length === offsets.length) return 'all'
   return committed.length > 0 ? 'some' : 'none'
 }
 

@@ -3,6 +3,7 @@ import {
   alterGroupOffsets,
   createTopics,
   deleteGroup,
+  deleteGroupOffsets,
   listGroupOffsets,
   listTopics,
 } from '../../../client/api.ts'
@@ -184,6 +185,14 @@ describe('a reset of an application whose id begins that of another', () => {
     await alterGroupOffsets(scene.cluster, `${scene.name}-daily`, [{ topic: input, partition: 0, offset: 0 }])
     // That group must not hide the renamed store either.
     await deploy(daily(), accepting(await scene.failureOf({}, daily())))
+    expect(await reset()).toMatchObject({ code: 0 })
+    expect(await internalTopics()).toEqual([])
+  })
+
+  test('it deletes a store whose input has lost its offsets', async () => {
+    const other = await scene.topic('other')
+    await deploy(built((b) => [count(b.stream(input), 'daily-visits'), count(b.stream(other))]))
+    await deleteGroupOffsets(scene.cluster, scene.name, [{ topic: input, partition: 0 }])
     expect(await reset()).toMatchObject({ code: 0 })
     expect(await internalTopics()).toEqual([])
   })
