@@ -5,8 +5,10 @@ import { EARLIEST, LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import { deleteRecords } from '../../client/admin/records.ts'
 import type { Cluster } from '../../client/cluster.ts'
 import { Producer } from '../../client/producer/producer.ts'
+import type { ProducerRecord } from '../../client/producer/record.ts'
 import type { KafkaError } from '../../common/protocol/errors.ts'
 import { newTopicOf } from '../config/topic-rules.ts'
+import { jsonText } from '../convert/json-text.ts'
 import type { ConnectRecord, Schema, TopicPartition } from '../plugin/data.ts'
 import type {
   DeleteOf,
@@ -26,6 +28,12 @@ import { attempt, TopicSweep } from './topic-sweep.ts'
 
 const CLEANUP_KEYS = ['cleanup.policy', 'retention.ms', 'retention.bytes']
 const HIGH_WATERMARK = -1
+const LASTING = [
+  'UNKNOWN_TOPIC_OR_PARTITION',
+  'MESSAGE_TOO_LARGE',
+  'INVALID_RECORD',
+  'INVALID_TOPIC_EXCEPTION',
+]
 
 export class TaskTopics implements SourceTopics {
   readonly #parts: TaskParts
@@ -96,13 +104,12 @@ export class TaskTopics implements SourceTopics {
     return yield* new TopicSweep(this.#parts, this.#admin, topic).run(since, deleteOf, this.#flush)
   }
 
-  /** A producer of its own keeps a refusal from ending the task. */
   async announce(
     keySchema: Schema,
     deleteOf: DeleteOf,
     header: { key: string; value: string },
   ): Promise<void> {
-    const { pipeline, clients } = this.#parts
+    const { pipeline } = this.#parts
     const sample = sampleOf(keySchema)
     const tombstone = deleteOf(sample)
       .map((record) => attempt(() => pipeline.transformed(record)))
@@ -115,12 +122,59 @@ export class TaskTopics implements SourceTopics {
     const bytes = hasKey ? attempt(() => pipeline.toKafka(tombstone).key) : null
     await this.#flush()
     await this.create(topic)
-    const cluster = await clients.connect('producer')
+    await this.#send([{ topic, key: bytes ?? null, value: null, headers: [header] }]).catch(
+      (error: KafkaError) => {
+        if (error.error !== 'INVALID_RECORD') throw error
+      },
+    )
+  }
+
+  async setAside(topic: string, records: AsyncIterable<ConnectRecord>): Promise<string | undefined> {
+    const { pipeline, order } = this.#parts
+    let refusal: string | undefined
+    async function* encoded(): AsyncGenerator<ProducerRecord> {
+      for await (const record of records)
+        try {
+          const one = pipeline.transformed(record)
+          if (!one) continue
+          const [key, value] = [
+            jsonText(one.key ?? null, one.keySchema),
+            jsonText(one.value, one.valueSchema),
+          ]
+          yield {
+            topic,
+            partition: 0,
+            value: `{"topic":${JSON.stringify(one.topic)},"key":${key},"value":${value}}`,
+          }
+        } catch {
+          // The record may have values that this transform or a later one hides.
+          refusal = `${pipeline.stage.title} refuses some.`
+        }
+    }
+    try {
+      if (order.worker['topic.creation.enable'])
+        await ensureTopic(this.#admin, {
+          ...newTopicOf(topic, this.#groups, order.properties),
+          partitions: 1,
+          configs: {},
+        })
+      await this.#send(encoded())
+    } catch (error) {
+      const { error: name, message } = error as KafkaError
+      if (name === 'TOPIC_AUTHORIZATION_FAILED')
+        return "the connector's Kafka user needs Create and Write on it."
+      if (LASTING.includes(name)) return message
+      throw error
+    }
+    return refusal
+  }
+
+  /** A producer of its own keeps a refusal from ending the task. */
+  async #send(records: Parameters<Producer['sendAll']>[0]): Promise<void> {
+    const cluster = await this.#parts.clients.connect('producer')
     const producer = new Producer(cluster)
     try {
-      await producer.send({ topic, key: bytes ?? null, value: null, headers: [header] })
-    } catch (error) {
-      if ((error as KafkaError).error !== 'INVALID_RECORD') throw error
+      await producer.sendAll(records)
     } finally {
       await producer.close({ timeoutMs: 0 })
       cluster.close()

@@ -121,7 +121,7 @@ function topicsByPrefix(keys: Properties): string[] {
   if (prefix === undefined) return []
   if (!('database.hostname' in keys)) return [keys['query'] ? prefix : `${prefix}*`]
   const { 'topic.delimiter': dot = '.', 'topic.heartbeat.prefix': heartbeat = '__debezium-heartbeat' } = keys
-  return [`${prefix}${dot}*`, `${heartbeat}${dot}${prefix}`]
+  return [`${prefix}${dot}*`, `${heartbeat}${dot}${prefix}`, `set-aside.${prefix}`]
 }
 
 /** The template of the topic to which a transform sends records. Undefined if it is no known router. */

@@ -61,6 +61,8 @@ export interface Column {
   readonly older?: ColumnShape['older']
   readonly staysOptional?: ColumnShape['staysOptional']
   readonly formerNames?: readonly string[]
+  /** The name that it had before a rename, and keeps in keys. */
+  readonly keyName?: string
   /** What keys have instead. */
   readonly inKey?: InKey | undefined
   /** What keys had before the integer was widened, the narrowest first. */

@@ -10,7 +10,7 @@ import { type Message, newRowOf, type RowChange } from './pgoutput.ts'
 import { type Context, isIncluded } from './settings.ts'
 import { Table } from './table.ts'
 
-const OPERATIONS = { INSERT: 'c', UPDATE: 'u', DELETE: 'd', TRUNCATE: 't' } as const
+export const OPERATIONS = { INSERT: 'c', UPDATE: 'u', DELETE: 'd', TRUNCATE: 't' } as const
 
 export class Changes {
   readonly #context: Context

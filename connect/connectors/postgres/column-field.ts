@@ -61,7 +61,10 @@ export function fieldOf(
       return absent
     }
   }
-  const name = adjusted(column.name, settings['field.name.adjustment.mode'])
+  const name = adjusted(
+    (use === 'key' && column.keyName) || column.name,
+    settings['field.name.adjustment.mode'],
+  )
   // With Kafka's defaults, converters and transforms replace a null with the default of its schema.
   const keepsNull = settings[ON_DRIFT] === 'repair' && !isRequired
   const older = olderValueOf(column, form)

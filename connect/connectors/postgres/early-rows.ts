@@ -7,17 +7,19 @@ import { DatabaseError } from 'pg'
 import type { SourceRecord } from '../../plugin/data.ts'
 import { Catalog, type ListedTable } from './catalog.ts'
 import { Changes } from './changes.ts'
-import { EarlyHistory, NEW_NAME, type Verdict } from './early-history.ts'
+import { EarlyHistory, NEW_NAME } from './early-history.ts'
 import { Events } from './events.ts'
 import { LOCK_MS, LOCK_TIMEOUT, WRITERS } from './incremental-snapshot.ts'
 import type { LiveTables } from './live-tables.ts'
+import { isHidden } from './hidden-columns.ts'
 import { fullName } from './names.ts'
 import type { Message } from './pgoutput.ts'
 import { type Session, TICK_MS } from './session.ts'
+import { setAside } from './set-aside.ts'
 import { type Context, ON_DRIFT } from './settings.ts'
 import { type TableStates, UNTIL_SNAPSHOT } from './table-states.ts'
 import type { Table } from './table.ts'
-import { type Commit, entriesOf, type Entry, type TableEntry } from './test-decoding.ts'
+import { type Commit, entriesOf, type Entry, type TableEntry, tableNameOf } from './test-decoding.ts'
 import type { UnsentValues } from './unsent-values.ts'
 
 const BATCH_CHANGES = 100
@@ -145,16 +147,14 @@ export class EarlyRows {
       else if (entry.kind !== 'COMMIT') chars += own.length * entry.text.length
       else if (chars > MAX_WAITING_CHARS) commits.set(entry.txId, entry)
     }
-    for (const { table, verdict, end } of histories) this.#plan(table, verdict, end)
+    for (const history of histories) await this.#plan(history)
     return commits
   }
 
   /** A table that may have had events continues after them. The stream has left it out meanwhile. */
-  #plan(
-    of: Table,
-    { skipped, hasRows, isComplete, lacksEvents, hasForerunner, lost }: Verdict,
-    end: number,
-  ): void {
+  async #plan(history: EarlyHistory): Promise<void> {
+    const { table: of, verdict, end } = history
+    const { skipped, hasRows, isComplete, lacksEvents, hasForerunner, lost } = verdict
     const [{ states }, table] = [this.#parts, fullName(of)]
     const { earlyEnd, read, stale } = states.get(table)!
     if (earlyEnd !== null) return states.update(table, { earlyEnd: end })
@@ -165,14 +165,27 @@ export class EarlyRows {
         : []),
       ...(lost.length > 0 ? [`the values that ${lost.join(', ')} had before a migration`] : []),
     ]
+    const place = (lacks.length > 0 || hasForerunner) && (await this.#setAside(history))
     if (lacks.length > 0)
       this.#context.reportLoss(
         `first changes of ${table}`,
-        `The new table ${table} was altered before the task had published it. So its events may lack ${lacks.join(', and ')}. Copies get the present rows. To get each change of such a table, add it to the publication in the transaction that creates it.`,
+        `The new table ${table} was altered before the task had published it. So its events may lack ${lacks.join(
+          ', and ',
+        )}. Copies get the present rows. Its first changes are set aside. ${place} To get events for each change of such a table, add it to the publication in the transaction that creates it.`,
       )
     if (!hasRows && !of.hasKey && read) return this.#beginWithSnapshot(table, false)
     states.update(table, { early: skipped, earlyEnd: end, ...(isComplete && { lacks: null }) })
     if (isComplete) states.endReading(table)
+  }
+
+  #setAside({ table, names, end }: EarlyHistory): Promise<string> {
+    const own = new Set(names.map((name) => fullName(tableNameOf(name))))
+    return setAside(this.#context, {
+      start: this.#parts.states.holdLsn ?? 0,
+      end,
+      has: (one) => own.has(fullName(one)),
+      isPlain: (name) => table.columns.some((column) => column.name === name && !isHidden(column)),
+    })
   }
 
   /** The second reading. */

@@ -14,15 +14,21 @@ interface KeyColumn extends Pick<Column, 'name' | 'default' | 'isRequired'> {
 
 const INTEGERS = ['int2', 'int4', 'int8']
 
-/** In keys, a column keeps the default, the NOT NULL and the list of enum values with which the task first saw it. */
+/** In keys, a column keeps the name, the default, the NOT NULL and the list of enum values with which the task first saw it. */
 export function withStableKey(table: Description, states: TableStates, settings: Settings): Description {
   const state = states.get(fullName(table))
   if (!state) return table
   const known = JSON.parse(state.keyColumns ?? '[]') as KeyColumn[]
   const key = keyColumnsOf(table, settings)
   const columns = table.columns.map((column): Column => {
-    const { name, type } = column
-    if (!key.includes(name)) return column
+    const { type, formerNames = [] } = column
+    if (!key.includes(column.name)) return column
+    // A sink would take the key's value for another column that has the former name now.
+    const names = [
+      column.name,
+      ...formerNames.filter((one) => !table.columns.some(({ name }) => name === one)),
+    ]
+    const { name } = known.findLast((one) => names.includes(one.name)) ?? column
     const asType = (wanted: string): KeyColumn | undefined =>
       known.find((one) => one.name === name && one.type === wanted)
     const inKey = (first: KeyColumn): InKey => ({
@@ -33,13 +39,14 @@ export function withStableKey(table: Description, states: TableStates, settings:
     if (!asType(type.name))
       known.push(
         keyColumnOf(
-          column,
+          { ...column, name },
           known.findLast((one) => one.name === name),
         ),
       )
     const first = asType(type.name)!
     return {
       ...column,
+      keyName: name,
       inKey: inKey(first),
       narrower: first.narrower?.map((one) => inKey(asType(one)!)) ?? [],
     }

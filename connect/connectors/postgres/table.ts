@@ -143,13 +143,14 @@ export class Table {
 
   /** Like the old row of a delete, it has only the key. `unknown` names the other fields. */
   rowOfKey(key: Fields): { row: Fields; unknown: string[] } {
-    const known = this.#values.filter(
-      ({ name, column }) => Object.hasOwn(key, name) && (column.hiding?.rule ?? -1) < 0,
+    const inKey = new Map(
+      this.#keys.flatMap(({ name, at }) => (Object.hasOwn(key, name) ? [[at, key[name]!] as const] : [])),
     )
+    const known = this.#values.filter(({ at, column }) => inKey.has(at) && (column.hiding?.rule ?? -1) < 0)
     return {
       row: {
         ...this.valueOf(this.columns.map(() => null)),
-        ...Object.fromEntries(known.map(({ name }) => [name, key[name]!])),
+        ...Object.fromEntries(known.map(({ name, at }) => [name, inKey.get(at)!])),
       },
       unknown: this.#values.filter((field) => !known.includes(field)).map(({ name }) => name),
     }

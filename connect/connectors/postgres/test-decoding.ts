@@ -53,6 +53,7 @@ const CELL_HEAD = new RegExp(
   ` (?:(old-key:)|(new-tuple:)|(${QUOTED}|\\w+)\\[((?:${QUOTED}|[^"])+?)\\]:(B?')?)`,
   'y',
 )
+const NAME = new RegExp(`${QUOTED}|[^".]+`, 'g')
 const TABLE = new RegExp(`(?:${QUOTED}|[^":, ])+`, 'g')
 const TABLES = new RegExp(`^table ((?:${QUOTED}|[^":])+): `)
 const WORDS: ReadonlyMap<string, Cell['text']> = new Map([
@@ -79,8 +80,7 @@ export async function* lastChangesOf(
   start: number,
   end: number,
 ): AsyncGenerator<(TableName & { readonly lsn: number })[]> {
-  // The stream does not wait for it.
-  using session = await Session.open({ ...context, waitsFor: () => new DisposableStack() }, 'sql')
+  using session = await Session.open(context, 'sql')
   const copy = await copySlot(session, context)
   await session.query(ADVANCE, [copy, lsnText(start)])
   for (let lsn = start; lsn < end; lsn += QUERY_WAL_BYTES)
@@ -160,7 +160,7 @@ export function changeOf(text: string): DecodedChange | undefined {
     if (isOld ?? isNew) continue
     const end = quote ? closingQuote(text, at) : text.indexOf(' ', at)
     const word = text.slice(at, end < 0 ? undefined : end)
-    cells.set(name.replace(/^"(.*)"$/s, '$1').replaceAll('""', '"'), {
+    cells.set(unquoted(name), {
       type,
       text: quote ? word.replaceAll("''", "'") : WORDS.has(word) ? WORDS.get(word) : word,
     })
@@ -168,6 +168,14 @@ export function changeOf(text: string): DecodedChange | undefined {
   }
   return kind === 'DELETE' ? { kind, before: cells, after: undefined } : { kind, before, after: cells }
 }
+
+/** Takes one of an entry's names. */
+export function tableNameOf(text: string): TableName {
+  const [schema, name] = text.match(NAME)!.map(unquoted)
+  return { schema: schema!, name: name! }
+}
+
+const unquoted = (name: string): string => name.replace(/^"(.*)"$/s, '$1').replaceAll('""', '"')
 
 /** A pattern would overflow the stack with a large value. */
 function closingQuote(text: string, from: number): number {

@@ -1,7 +1,7 @@
 /** What a task gets from its worker, for tests of a connector without Kafka. */
 import { inspect, isDeepStrictEqual } from 'node:util'
 
-import type { Position, SinkRecord } from '../../../connect/plugin/data.ts'
+import type { ConnectRecord, Position, SinkRecord } from '../../../connect/plugin/data.ts'
 import type {
   Sink,
   SinkContext,
@@ -52,10 +52,16 @@ export function sourceContext<S extends Settings>(
   properties: Properties,
   stored: readonly Position[] = [],
 ): SourceContext<S> &
-  Controls & { readonly rejected: string[]; readonly filled: string[]; store(position: Position): void } {
+  Controls & {
+    readonly rejected: string[]
+    readonly filled: string[]
+    readonly aside: ConnectRecord[]
+    store(position: Position): void
+  } {
   const listeners: ((position: Position) => void)[] = []
   const rejected: string[] = []
   const filled: string[] = []
+  const aside: ConnectRecord[] = []
   return {
     ...taskContext(source, properties),
     offsets: {
@@ -63,6 +69,7 @@ export function sourceContext<S extends Settings>(
       get: (wanted) => stored.findLast(({ partition }) => isDeepStrictEqual(partition, wanted))?.offset,
     },
     filled,
+    aside,
     filledTopics: async (topics) => topics.filter((topic) => filled.includes(topic)),
     topics: {
       async create() {},
@@ -76,6 +83,9 @@ export function sourceContext<S extends Settings>(
         return { mark, missed: 'records' }
       },
       async announce() {},
+      async setAside(_topic, records) {
+        aside.push(...(await Array.fromAsync(records)))
+      },
       previewKey: async ({ topic, keySchema }) => ({ topic, format: inspect(keySchema, { depth: null }) }),
     },
     onStored: (listener) => void listeners.push(listener),

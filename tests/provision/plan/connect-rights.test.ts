@@ -20,7 +20,7 @@ test.each([
   [
     'source',
     { 'topic.prefix': 'shop', 'database.hostname': 'db' },
-    ['shop.*', '__debezium-heartbeat.shop'],
+    ['shop.*', '__debezium-heartbeat.shop', 'set-aside.shop'],
     undefined,
   ],
   ['source', { topic: 'a', ...routed('RegexRouter', 'cdc-$1') }, ['a', 'cdc-*'], undefined],

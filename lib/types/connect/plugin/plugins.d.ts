@@ -91,6 +91,11 @@ export interface SourceTopics {
         key: string;
         value: string;
     }): Promise<void>;
+    /**
+     * Writes the transformed records to this topic instead of their own, as plain JSON and outside the task's transaction. If some can
+     * never get there, it resolves with a sentence that says why.
+     */
+    setAside(topic: string, records: AsyncIterable<ConnectRecord>): Promise<string | undefined>;
     /** Passes the record with a made-up key through the transforms and the key converter. Undefined if they drop or refuse it. */
     previewKey(record: ConnectRecord): Promise<KeyPreview | undefined>;
 }

@@ -253,4 +253,58 @@ await describeWith(postgres, 'a copy of a database', (programs) => {
     for (const name of ['logs', 'copy'])
       expect(JSON.stringify(await rest.tasks(name))).toMatch(/^(?!.*no changes of).*RUNNING/)
   }, 180_000)
+
+  test.each<[string, string, Properties]>([
+    ['keeps the former name', '', {}],
+    [
+      'has the new name',
+      'CREATE TABLE copy.moved (code int PRIMARY KEY, n int)',
+      {
+        transforms: 'row,table,key,value',
+        'transforms.key.type': 'ReplaceField$Key',
+        'transforms.key.renames': 'id:code',
+        'transforms.value.type': 'ReplaceField$Value',
+        'transforms.value.exclude': 'id',
+      },
+    ],
+  ])(
+    'a late sink follows the rename of a key column, if its table %s',
+    async (what, sql, more) => {
+      const name = what.split(' ')[0]!
+      const server = scene.keep(await startPostgres(programs))
+      await server.query(`CREATE SCHEMA copy; CREATE TABLE moved (id int PRIMARY KEY, n int);
+        INSERT INTO moved SELECT generate_series(1, 40), 0; ${sql}`)
+      const { rest } = await scene.worker('standalone', CONVERTERS)
+      const source = { 'schema.include.list': 'public', 'topic.creation.default.partitions': '4' }
+      await rest.put(name, connectorOf(server, name, source))
+      await scene.values(`${name}.public.moved`, 40)
+      await server.query(
+        'ALTER TABLE moved RENAME id TO code; UPDATE moved SET n = 1; DELETE FROM moved WHERE code % 3 = 0',
+      )
+      await scene.values(`${name}.public.moved`, 100)
+      await rest.put(`${name}-copy`, {
+        ...RECIPE,
+        name: `${name}-copy`,
+        'topics.regex': `${name}[.]public[.].*`,
+        'transforms.table.regex': '.*[.](.*)',
+        'connection.url': `jdbc:postgresql://${server.host}:${server.port}/${server.database}?currentSchema=copy`,
+        'connection.user': server.user,
+        'connection.password': server.password,
+        ...more,
+      })
+      const rowsOf = async (schema: string): Promise<string> =>
+        JSON.stringify(
+          await server.query(`SELECT code, n FROM ${schema}.moved ORDER BY code`).catch(() => []),
+        )
+      await waitUntil(
+        async () => (await rowsOf('copy')) === (await rowsOf('public')),
+        'the copy is equal',
+        60_000,
+      )
+      expect(JSON.stringify([await rest.tasks(name), await rest.tasks(`${name}-copy`)])).not.toMatch(
+        /warnings|trace/,
+      )
+    },
+    200_000,
+  )
 })

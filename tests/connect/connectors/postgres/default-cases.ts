@@ -1,7 +1,9 @@
 /** What the task does when nothing but the database is named. */
+import { jest } from '@jest/globals'
 import type { Client } from 'pg'
 
 import { INEXACT } from '../../../../common/change-headers.ts'
+import { Session } from '../../../../connect/connectors/postgres/session.ts'
 import { snapshotRequests } from '../../../../connect/connectors/postgres/table-states.ts'
 import type { Fields, Position, SourceRecord } from '../../../../connect/plugin/data.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
@@ -31,6 +33,11 @@ const TAKE_SLOTS = `SELECT pg_create_physical_replication_slot('taken' || n, fal
 const ONLY_U = { 'table.include.list': 'public.t,public.u', 'publish.via.partition.root': 'true' }
 const eventsOfU = ({ events, records }: Task): string[] =>
   events.filter((_, at) => records[at]!.topic.endsWith('.u'))
+const asideOf = ({ context }: Task): string[] =>
+  context.aside.map(({ topic, value }) => {
+    const { op, before, after } = value as Fields
+    return `${topic.split('.').at(-1)} ${op as string} ${JSON.stringify(after ?? before)}`
+  })
 
 export function defaultCases(serverOf: () => PostgresServer): void {
   describe('by default', () => {
@@ -318,7 +325,7 @@ export function defaultCases(serverOf: () => PostgresServer): void {
 
     test.each([
       ['TRUNCATE t', 'was truncated'],
-      ['ALTER TABLE t RENAME id TO code', 'in the wrong order'],
+      ['ALTER TABLE t ALTER id TYPE text', 'in the wrong order'],
     ])('capture continues after %s', async (sql, words) => {
       const task = await after(`${sql}; INSERT INTO t VALUES (2, 0)`)
       await task.until(() => task.events.includes('c 2,0'))
@@ -591,12 +598,16 @@ export function defaultCases(serverOf: () => PostgresServer): void {
           expected,
           report ? expect.stringContaining(report) : '',
         ])
+        // Nothing shows that the column n has not become the hidden one.
+        const row = more ? '{"id":"1"}' : '{"id":"1","n":"7"}'
+        expect(asideOf(task)).toEqual(report ? [`u c ${row}`, 'u d {"id":"1"}'] : [])
       },
     )
 
-    test('a new table that is rotated at once gets a report of the changes before that', async () => {
+    test('a new table that is rotated at once has its changes before that set aside', async () => {
       const task = await after(`${KEYED}; INSERT INTO u VALUES (1); COMMIT; DROP TABLE u; ${KEYED}`)
       expect([await caughtUp(task), flagsOf(task)]).toEqual([[], expect.stringContaining('may lack changes')])
+      expect(asideOf(task)).toEqual(['u c {"id":"1","n":null}'])
     })
 
     const FILLED = `${KEYED}; INSERT INTO u VALUES (1); COMMIT`
@@ -614,15 +625,69 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       ['is temporary', 'CREATE TEMP TABLE u AS SELECT 1; DROP TABLE u'],
       ['is a view', 'CREATE MATERIALIZED VIEW u AS SELECT 1'],
     ])(
-      'only lost changes of a table that no look has seen get a report: it %s',
+      'only changes without events are set aside, for a table that no look has seen: it %s',
       async (...[, sql, report, more]) => {
         const task = await after(sql.replace('NAME ADD', `${name} ADD`), more)
         await released(task)
         expect(flagsOf(task)).toEqual(
           report ? expect.stringContaining(`Changes of ${report} got no events`) : '',
         )
+        expect(asideOf(task)).toHaveLength(report ? 1 : 0)
       },
     )
+
+    test("changes that are set aside have exact values, and no column that any table's rule hides", async () => {
+      await db.query('ALTER TABLE t ADD card text, ADD pin text')
+      const task = await after(
+        `CREATE TABLE u (id numeric PRIMARY KEY, card text, pin text, body text); ALTER TABLE u ALTER body SET STORAGE EXTERNAL;
+        INSERT INTO u VALUES ('NaN', 'hush', 'hush', '${X}'); UPDATE u SET id = 1.50; DELETE FROM u; DROP TABLE u`,
+        {
+          'column.mask.with.2.chars': 'public.t.card',
+          'column.exclude.list': 'public.u.pin',
+        },
+      )
+      await released(task)
+      expect(shortOf(asideOf(task))).toEqual([
+        'u c {"id":"NaN","body":"X"}',
+        'u u {"id":"1.50"}',
+        'u d {"id":"1.50"}',
+      ])
+    })
+
+    test('the slot holds changes until they are set aside', async () => {
+      const task = await after(`${FILLED}; DROP TABLE u`)
+      const { topics } = task.context
+      const working = topics.setAside.bind(topics)
+      topics.setAside = () => {
+        topics.setAside = working
+        return Promise.reject(new Error('Kafka is away'))
+      }
+      await released(task)
+      expect([asideOf(task).length, task.context.lines.join()]).toEqual([
+        1,
+        expect.stringContaining('Kafka is away'),
+      ])
+    })
+
+    test('a renamed key column keeps its name in keys, also after a restart, and a TRUNCATE deletes by it', async () => {
+      const first = await after('UPDATE t SET n = 6; ALTER TABLE t RENAME id TO code; UPDATE t SET n = 7')
+      await first.take(3)
+      const stored = await stop(first)
+      await db.query('ALTER TABLE t RENAME code TO number')
+      const second = start({}, stored)
+      second.context.topics.sweep = async function* (_topic, mark, deleteOf) {
+        yield deleteOf({ id: 1 })
+        return { mark, missed: undefined }
+      }
+      await second.take(1)
+      await db.query('TRUNCATE t')
+      await second.until(() => second.events.includes('tombstone'))
+      const keys = tasks.flatMap(({ records }) => records.map(({ key }) => JSON.stringify(key)))
+      expect([new Set(keys), flagsOf(second)]).toEqual([new Set(['{"id":1}']), ''])
+      expect(second.records.at(-2)!.value).toMatchObject({
+        before: { number: 1 },
+      })
+    })
 
     test('a running task reports a table that came and went between two looks, and no table that it has seen', async () => {
       await db.query(`${PARTED.replaceAll(/\bu/g, 'p')}; ${KEYED.replace(' u ', ' seen ')}`)
@@ -635,6 +700,37 @@ export function defaultCases(serverOf: () => PostgresServer): void {
         DROP TABLE seen, p; ${FILLED}; DROP TABLE u; SELECT pg_stat_force_next_flush()`)
       await released(task)
       expect(flagsOf(task)).toMatch(/^Changes of public\.u got no events/)
+    })
+
+    test('a table that comes and goes between a look and the check after it is set aside too', async () => {
+      const query = Reflect.get(Session.prototype, 'query')
+      const pending: string[] = []
+      using _ = jest.spyOn(Session.prototype, 'query').mockImplementation(async function (
+        this: Session,
+        ...args
+      ) {
+        if (pending.length > 0 && args[0].includes('pg_stat_sys_tables')) {
+          await db.query(pending.pop()!)
+          // Postgres writes its statistics before it reads the next query.
+          await db.query('SELECT')
+        }
+        return query.apply(this, args)
+      })
+      const task = await start().streaming()
+      await released(task)
+      pending.push(`${FILLED}; DROP TABLE u; SELECT pg_stat_force_next_flush()`)
+      while (pending.length > 0) await pass(task)
+      await released(task)
+      expect(asideOf(task)).toHaveLength(1)
+    })
+
+    test('a table that comes and goes just before a long transaction is set aside too', async () => {
+      const task = await start().streaming()
+      for (let round = 0; round < 3; round += 1) await pass(task).then(() => released(task))
+      const other = await serverOf().connect(name)
+      await other.query(`${KEYED}; INSERT INTO u VALUES (1); DROP TABLE u; COMMIT; BEGIN`)
+      await released(task).finally(() => other.end())
+      expect(asideOf(task)).toHaveLength(1)
     })
 
     test('a table that replaces another one has its early rows, also if a look has seen it unpublished', async () => {

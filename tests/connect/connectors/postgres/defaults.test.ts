@@ -115,6 +115,36 @@ await describeWith(postgres, 'change capture without options', (programs) => {
     ])
   }, 400_000)
 
+  test('the changes of a table that came and went are set aside after the transforms, and capture continues', async () => {
+    const server = scene.keep(await startPostgres(programs))
+    await server.query('CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)')
+    const { rest } = await scene.worker('distributed')
+    const settings = {
+      'table.poll.interval.ms': '200',
+      transforms: 'row,mask',
+      'transforms.row.type': 'io.debezium.transforms.ExtractNewRecordState',
+      'transforms.mask.type': 'org.apache.kafka.connect.transforms.MaskField$Value',
+      'transforms.mask.fields': 'card',
+    }
+    await rest.put('day', connectorOf(server, 'day', settings))
+    await scene.values('day.public.t', 1)
+    await server.query(`CREATE TABLE u (id int PRIMARY KEY, card text); INSERT INTO u SELECT generate_series(1, 5000), 'hush';
+      DROP TABLE u; INSERT INTO t VALUES (2); SELECT pg_stat_force_next_flush()`)
+    await scene.values('day.public.t', 2)
+    await waitUntil(
+      async () => JSON.stringify(await rest.tasks('day')).includes('They are in the topic set-aside.day.'),
+      'the task reports the changes',
+      PATIENCE_MS,
+    )
+    expect((await scene.values('set-aside.day', 5000)).map((value) => JSON.parse(value) as unknown)).toEqual(
+      Array.from({ length: 5000 }, (_, at) => ({
+        topic: 'day.public.u',
+        key: null,
+        value: { id: `${at + 1}`, card: '' },
+      })),
+    )
+  }, 400_000)
+
   test('a connector of the last release continues with its slot, its publication and the schemas of its topic', async () => {
     const server = scene.keep(await startPostgres(programs))
     await server.query(`CREATE TABLE t (id int PRIMARY KEY, n int DEFAULT 1, i interval, z timetz, b varbit, d numeric, body text);

@@ -418,7 +418,8 @@ export function driftCases(serverOf: () => PostgresServer): void {
       [`ALTER TYPE mood ADD VALUE 'b'`, false],
       ['ALTER TABLE t ALTER id TYPE bigint', false],
       ['ALTER TABLE t ALTER id TYPE smallint', true],
-      ['ALTER TABLE t RENAME id TO code', true],
+      ['ALTER TABLE t RENAME id TO code', false],
+      ['ALTER TABLE t RENAME id TO code; ALTER TABLE t ADD id text', true],
     ])('a key keeps its schema, or the task says that it is another key: %s', async (sql, isOther) => {
       await db.query(
         `CREATE TYPE mood AS ENUM ('a'); ALTER TABLE t ADD m mood; UPDATE t SET m = 'a';
