@@ -200,9 +200,9 @@ export class BrokerServer {
     return this.#endpoints
   }
 
-  /** The users' SCRAM credentials. They exist once `start` has resolved. */
-  get credentials(): ClusterMetadata['image']['credentials'] {
-    return this.#metadata!.image.credentials
+  /** It exists once `start` has resolved. */
+  get metadata(): ClusterMetadata {
+    return this.#metadata!
   }
 
   /** Creates topics without a client. It exists once `start` has resolved. */

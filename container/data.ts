@@ -6,9 +6,7 @@ import type { Config } from '../broker/config/config.ts'
 import { rowOfSetting } from '../broker/config/listener-keys.ts'
 import { formatProperties } from '../common/properties/properties-file.ts'
 import type { Logger } from '../common/runtime/logger.ts'
-import { isPassword } from '../common/security/scram.ts'
 import { firstUsers } from '../broker/security/first-users.ts'
-import type { Credentials } from '../broker/metadata/security-keys.ts'
 import { formatDirectory, isUnused } from '../broker/storage/directories/formatting.ts'
 import { readMetaProperties } from '../broker/storage/directories/meta-properties.ts'
 import type { Machine } from './machine.ts'
@@ -55,22 +53,6 @@ export async function formatIfUnused(
       { stored, given: clusterId },
       'the data keep their cluster id, which differs from the variable',
     )
-}
-
-/** It changes nothing, because the stored password may be the newer one. */
-export async function warnOfOtherPasswords(
-  { passwords }: BrokerPlan,
-  credentials: Pick<ReadonlyMap<string, Credentials>, 'get'>,
-  logger: Logger,
-): Promise<void> {
-  for (const { name, mechanism, password } of passwords) {
-    const stored = credentials.get(name)?.get(mechanism)
-    if (stored && (await isPassword(mechanism, stored, password))) continue
-    logger.warn(
-      {},
-      `The ${mechanism} password of ${name} is not the one in the variables, which set it only at the first start.${stored ? ' The stored password still works.' : ''} To set it, run: kafka-configs.sh --bootstrap-server HOST:PORT --command-config FILE --alter --user ${name} --add-config '${mechanism}=[password=PASSWORD]'`,
-    )
-  }
 }
 
 /** Leaves a file of the user alone. Does nothing on a read-only file system. */

@@ -11,17 +11,12 @@ import { askedLogLevel, runBroker } from '../broker/run.ts'
 import { brokerStartLine, controllerStartLine } from '../cli/servers/start-line.ts'
 import { createLogger, type Logger } from '../common/runtime/logger.ts'
 import { addressesFileOf, addressesForTools, isEveryAddress } from './addresses.ts'
-import {
-  checkWritable,
-  formatIfUnused,
-  refuseKafkaVolume,
-  warnOfOtherPasswords,
-  writeSettingsCopy,
-} from './data.ts'
+import { checkWritable, formatIfUnused, refuseKafkaVolume, writeSettingsCopy } from './data.ts'
 import type { EtcdMember } from './etcd-member.ts'
 import { createFirstTopics } from './first-topics.ts'
 import type { Probe } from './health.ts'
 import { readyFileOf, thisMachine } from './machine.ts'
+import { applyPasswords } from './passwords.ts'
 import { type Plan, planOf } from './plan.ts'
 import { runAsRegistry, wantsRegistry } from './schemas.ts'
 
@@ -53,7 +48,7 @@ async function main(): Promise<void> {
     companion: await memberOf(plan, logger),
   })
   if (server === undefined) return
-  await warnOfOtherPasswords(broker, server.credentials, logger)
+  await applyPasswords(broker.passwords, config.logDirs[0]!, server.metadata, logger)
   // The topics may need brokers that start only after this line.
   logger.info({}, brokerStartLine(config.brokerId))
   await createFirstTopics(broker.topics, server.topics, logger)

@@ -23,7 +23,7 @@ const IDLE_VARIABLES = /^(ALLOW_PLAINTEXT_LISTENER|JMX_PORT|LOG4J_\w+|CUSTOM_INI
 
 export interface BrokerPlan {
   readonly settings: ReadonlyMap<string, string>
-  /** The next two count only for a new cluster. */
+  /** It counts only for a new cluster. */
   readonly clusterId: string | undefined
   readonly passwords: readonly FirstPassword[]
   readonly topics: readonly NewTopic[]

@@ -142,7 +142,7 @@ export function decodeCredentials(text: string): Credentials {
 
 const CREDENTIAL = /^salt=([^,]+),stored_key=([^,]+),server_key=([^,]+),iterations=(\d+)$/
 
-function decodeCredential(mechanism: ScramMechanism, text: string): ScramCredential {
+export function decodeCredential(mechanism: ScramMechanism, text: string): ScramCredential {
   const [, salt = '', stored = '', server = '', rounds] = CREDENTIAL.exec(text) ?? []
   const storedKey = Buffer.from(stored, 'base64')
   const serverKey = Buffer.from(server, 'base64')

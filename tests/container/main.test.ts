@@ -1,5 +1,5 @@
 /** The container's program and its health check, with real brokers and real members of etcd. */
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { globSync, mkdirSync, readFileSync, readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 
 import type { Cluster, ClusterMetadata } from '../../client/cluster.ts'
@@ -77,7 +77,7 @@ test(
 )
 
 test(
-  "Bitnami's users log in with each mechanism, a changed password causes a warning, and passwords are shown nowhere",
+  "Bitnami's users log in with each mechanism, a changed variable replaces its password, and passwords are shown nowhere",
   async () => {
     const kafka = await single(BITNAMI_WITH_LOGINS)
     await kafka.start()
@@ -96,12 +96,20 @@ test(
     expect(copy + kafka.output).not.toContain('planted')
     expect(kafka.output).not.toContain('password of')
     await kafka.stop()
-    await kafka.start({ KAFKA_CLIENT_PASSWORDS: `${BITNAMI_WITH_LOGINS['KAFKA_CLIENT_PASSWORDS']}-new` })
-    expect(kafka.output.match(/\S+ password of \w+/g)).toEqual([
-      'SCRAM-SHA-256 password of bob',
-      'SCRAM-SHA-512 password of bob',
-    ])
+    const renewed = { KAFKA_CLIENT_PASSWORDS: `${BITNAMI_WITH_LOGINS['KAFKA_CLIENT_PASSWORDS']}-new` }
+    const logIn = (given: string) =>
+      kafka.ask(metadata, { login: { mechanism: 'SCRAM-SHA-512', user: 'bob', password: given } })
+    await kafka.start(renewed)
+    await expect(logIn(password)).rejects.toThrow(/password/)
+    await logIn(`${password}-new`)
     expect(kafka.output).not.toContain('planted')
+
+    // Nothing shows which password is newer on a volume of an earlier release.
+    await kafka.stop()
+    for (const file of globSync(`${kafka.root}/**/.password-variables.json`)) rmSync(file)
+    await kafka.start({ KAFKA_CLIENT_PASSWORDS: BITNAMI_WITH_LOGINS['KAFKA_CLIENT_PASSWORDS']! })
+    await logIn(`${password}-new`)
+    expect(kafka.output).toContain('password of bob is not the one in the variables')
   },
   TIMEOUT_MS,
 )
