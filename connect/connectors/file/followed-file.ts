@@ -1,14 +1,15 @@
-/** Reads the lines of a file as it grows, like `tail -F`. A file that is cut or replaced by another is read from its beginning. */
+/** Reads the lines of a file as it grows, like `tail -F`. After a rotation, it finishes the old file, and reads the later ones in their order. */
 import type { Stats } from 'node:fs'
-import { type FileHandle, lstat, open, readdir, stat } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+import { type FileHandle, open, stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { crc32 } from 'node:zlib'
 
 import type { Flat } from '../../plugin/data.ts'
 import type { TaskContext } from '../../plugin/plugins.ts'
 import type { Settings } from '../../plugin/settings.ts'
 import { encodingOf, type Line, LineSplitter, unitsOf, widthOf } from './line-splitter.ts'
+import { openRotated, type Rotated, rotatedFiles } from './rotated-files.ts'
 
 const CHUNK_BYTES = 64 * 1024
 const POLL_MS = 100
@@ -26,6 +27,10 @@ export class FollowedFile {
   /** The splitter's last chunk, after the edge before it. */
   #recent: Buffer = Buffer.alloc(0)
   #handle!: FileHandle
+  /** The open file as it was when it last had the bytes that are read, or the archive that it is unpacked from. */
+  #known: Pick<Rotated, 'ino' | 'mtimeMs'> = { ino: 0, mtimeMs: Infinity }
+  /** When the file with the name was last found empty, without another one before it. */
+  #emptySinceMs = 0
   /** What earlier tasks have read. Its lines are counted only for a message. */
   #skipped: { readonly bytes: number; lines?: number } = { bytes: 0 }
 
@@ -63,6 +68,7 @@ export class FollowedFile {
   async *lines(stored: Flat | undefined): AsyncGenerator<Line[]> {
     this.#handle = await this.#open()
     try {
+      this.#known = await this.#handle.stat()
       if (stored !== undefined) await this.#resume(stored)
       for (;;) {
         // The old file is read to its end after the new one was seen.
@@ -75,24 +81,37 @@ export class FollowedFile {
         const bytes = await read(this.#handle, position - tail.length, position + CHUNK_BYTES)
         const head = await read(this.#handle, 0, EDGE_BYTES)
         if (!startsWith(bytes, tail) || !startsWith(head, this.#head.subarray(0, position))) {
-          if (await this.#openRotated(this.offsetOf({ end: position }), position + 1)) continue
-          yield this.#splitter!.finish()
-          this.#startAgain()
+          const offset = this.offsetOf({ end: position })
+          // An older copy may have the same bytes by chance.
+          if (!(await this.#openOwn(offset, this.#known.mtimeMs - 1000))) yield* this.#startNext(offset)
           continue
         }
         this.#setHead(head)
+        if (opened.ino === this.#known.ino) this.#known = opened
         // The first two bytes tell the encoding.
         if (bytes.length > tail.length && (head.length > 1 || head[0] === 0x0a)) {
           this.#recent = bytes
           yield (this.#splitter ??= this.#newSplitter()).add(bytes.subarray(tail.length))
-        } else if (named !== undefined && named.ino !== opened.ino && named.size > 0) {
-          await this.#handle.close()
-          this.#handle = await this.#open()
+        } else if (named !== undefined && named.ino !== opened.ino && (await this.#hasSuccessor(named))) {
+          const [offset, handle] = [this.offsetOf({ end: position }), await this.#open()]
+          if (position > 0 && (await fits(handle, offset))) await this.#switchTo(handle)
+          else {
+            await handle.close()
+            yield* this.#startNext(offset)
+          }
         } else await sleep(POLL_MS, undefined, { signal: this.#context.signal })
       }
     } finally {
       await this.#handle.close()
     }
+  }
+
+  /** The writer may keep writing to the old file until a later one has bytes. */
+  async #hasSuccessor({ size, ctimeMs }: Stats): Promise<boolean> {
+    if (size > 0 || ctimeMs === this.#emptySinceMs) return size > 0
+    const hasLater = (await rotatedFiles(this.#file)).some(({ mtimeMs }) => mtimeMs > this.#known.mtimeMs)
+    if (!hasLater) this.#emptySinceMs = ctimeMs
+    return hasLater
   }
 
   #newSplitter(): LineSplitter {
@@ -106,7 +125,7 @@ export class FollowedFile {
         `The stored position in ${this.#file} is ${position}. Stop the connector, and set an offset such as {"position": 0}.`,
       )
     if (position === 0) return
-    if ((await fits(this.#handle, stored)) || (await this.#openRotated(stored, position))) {
+    if ((await fits(this.#handle, stored)) || (await this.#openOwn(stored))) {
       this.#setHead(await read(this.#handle, 0, EDGE_BYTES))
       const encoding = encodingOf(this.#head, this.#file, this.#encoding)
       const tail = await read(this.#handle, position - EDGE_BYTES, position)
@@ -118,33 +137,55 @@ export class FollowedFile {
         this.#skipped = { bytes: position }
         return
       }
-      await this.#handle.close()
-      this.#handle = await this.#open()
+      await this.#switchTo(await this.#open())
     }
     this.#context.reportLoss(
       'replaced',
-      `${this.#file} was cut or replaced while no task ran. The task reads it from its beginning. Any lines of the old file after byte ${position} are not in Kafka. To send them, type: tail -c +${position + 1} OLD_FILE >> ${this.#file}`,
+      `${this.#file} was cut or replaced while no task ran. The task reads it from its beginning. Any lines of the old file after byte ${position} are not in Kafka, nor are those of files that were rotated after it. Append such files whole. For the old file, type: tail -c +${position + 1} OLD_FILE >> ${this.#file}`,
     )
   }
 
-  /** Goes on in the newest file such as app.log.1 or app.log-20260301, if the offset is its own. An older one would hide a gap. */
-  async #openRotated(offset: Flat, minBytes: number): Promise<boolean> {
-    if ((offset['head'] ?? offset['start']) === undefined) return false
-    const [folder, name] = [dirname(this.#file), basename(this.#file)]
-    let newest: { path: string; stats: Stats } | undefined
-    for (const other of await readdir(folder).catch(() => [])) {
-      if (!other.startsWith(name) || !/^[._-]\d/.test(other.slice(name.length))) continue
-      const path = join(folder, other)
-      const stats = await lstat(path).catch(() => undefined)
-      if (stats?.isFile() && stats.mtimeMs > (newest?.stats.mtimeMs ?? -1)) newest = { path, stats }
+  /** Goes on in the rotated file that the offset belongs to. */
+  async #openOwn(offset: Flat, sinceMs = -Infinity): Promise<boolean> {
+    for (;;) {
+      const files = await rotatedFiles(this.#file)
+      const own = await ownOf(
+        files.filter(({ mtimeMs }) => mtimeMs >= sinceMs),
+        offset,
+      )
+      const handle = own && (await openRotated(own))
+      if (own && handle) await this.#switchTo(handle, own)
+      // A rotation may have moved it meanwhile.
+      if (handle || isDeepStrictEqual(files, await rotatedFiles(this.#file))) return handle !== undefined
     }
-    if (newest === undefined || newest.stats.size < minBytes) return false
-    const handle = await open(newest.path).catch(() => undefined)
-    if (handle === undefined) return false
-    const isOwn = await fits(handle, offset)
-    await (isOwn ? this.#handle : handle).close()
-    if (isOwn) this.#handle = handle
-    return isOwn
+  }
+
+  /** Opens the file that was written after the one that is read to its end. */
+  async #openNext(offset: Flat): Promise<void> {
+    for (;;) {
+      const files = await rotatedFiles(this.#file)
+      const { ino, mtimeMs } = this.#known
+      const own =
+        files.find((one) => one.ino === ino && one.mtimeMs === mtimeMs) ?? (await ownOf(files, offset))
+      const later = own ? files.slice(files.indexOf(own) + 1) : files.filter((one) => one.mtimeMs > mtimeMs)
+      const next = later.find(({ isReadable }) => isReadable)
+      const handle = next ? await openRotated(next) : await this.#open()
+      if (handle && isDeepStrictEqual(files, await rotatedFiles(this.#file))) {
+        for (const { path } of later.slice(0, next && later.indexOf(next)))
+          this.#context.reportLoss(
+            path,
+            `The task cannot unpack ${path}, which may have lines that are not in Kafka. To send them, append its unpacked text to ${this.#file}. Let the rotation use gzip or zstd, or delaycompress.`,
+          )
+        return this.#switchTo(handle, next)
+      }
+      await handle?.close()
+    }
+  }
+
+  async #switchTo(handle: FileHandle, rotated?: Rotated): Promise<void> {
+    await this.#handle.close()
+    this.#handle = handle
+    this.#known = rotated ?? (await handle.stat())
   }
 
   #setHead(head: Buffer): void {
@@ -152,7 +193,9 @@ export class FollowedFile {
     this.#checksum = crc32(head)
   }
 
-  #startAgain(): void {
+  async *#startNext(offset: Flat): AsyncGenerator<Line[]> {
+    if (this.#splitter) yield this.#splitter.finish()
+    await this.#openNext(offset)
     this.#splitter = undefined
     this.#recent = Buffer.alloc(0)
     this.#skipped = { bytes: 0 }
@@ -174,6 +217,21 @@ export class FollowedFile {
       await sleep(POLL_MS, undefined, { signal })
     }
   }
+}
+
+/** The newest of the files that the offset belongs to. */
+async function ownOf(files: readonly Rotated[], offset: Flat): Promise<Rotated | undefined> {
+  const { position, start, head = start } = offset
+  if (head === undefined || position === 0) return undefined
+  const has = async (file: Rotated, part: Flat): Promise<boolean> => {
+    await using handle = await openRotated(file, Number(part['position'])).catch(() => undefined)
+    return handle !== undefined && (await fits(handle, part))
+  }
+  // The first bytes spare it from unpacking each archive.
+  const first = { position: Math.min(Number(position), EDGE_BYTES), head }
+  for (const file of files.toReversed())
+    if (file.isReadable && (await has(file, first)) && (await has(file, offset))) return file
+  return undefined
 }
 
 /** An offset of Java's connector or of a person has no checksums, and one of 0.6 has no `tail`. */

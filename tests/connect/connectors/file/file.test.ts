@@ -3,11 +3,12 @@ import {
   copyFileSync,
   readFileSync,
   renameSync,
+  rmSync,
   truncateSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs'
-import { crc32 } from 'node:zlib'
+import { crc32, gzipSync, zstdCompressSync } from 'node:zlib'
 
 import { encodingOf, LineSplitter } from '../../../../connect/connectors/file/line-splitter.ts'
 import { fileSink } from '../../../../connect/connectors/file/sink.ts'
@@ -153,15 +154,73 @@ describe('the unread lines of a rotated file', () => {
     expect(await first.next(1)).toEqual(['new'])
   })
 
-  test('are reported after two rotations', async () => {
+  test('are reported if it is gone', async () => {
     const { file, first } = await rotated(renameSync)
-    renameSync(`${file}.1`, `${file}.2`)
-    utimesSync(`${file}.2`, 0, 0)
     writeFileSync(`${file}.1`, 'between\n')
     const { next, context } = follow(file, first.positions)
     expect(await next(1)).toEqual(['new'])
-    expect(context.flags.get('replaced')).toContain('are not in Kafka')
+    expect(context.flags.get('replaced')).toContain('nor are those of files that were rotated after it')
   })
+
+  test('are reported if it is compressed with xz', async () => {
+    const { file, first } = await rotated((from, to) => writeFileSync(`${to}.xz`, from))
+    utimesSync(`${file}.1.xz`, new Date(), new Date(Date.now() + 1000))
+    expect(await first.next(1)).toEqual(['new'])
+    expect(first.context.flags.get(`${file}.1.xz`)).toContain('cannot unpack')
+  })
+
+  test('arrive once and in order through any rotations, stalls and restarts', async () => {
+    const step = fc.record({
+      rotations: fc.array(fc.constantFrom(0, 1, 3, 400), { minLength: 1, maxLength: 4 }),
+      restarts: fc.boolean(),
+    })
+    const packings = fc.constantFrom<[string, (bytes: Buffer) => Buffer]>(
+      ['', (bytes) => bytes],
+      ['.gz', gzipSync],
+      ['.zst', zstdCompressSync],
+    )
+    let logs = 0
+    await fc.assert(
+      fc.asyncProperty(
+        fc.array(step, { maxLength: 3 }),
+        packings,
+        fc.boolean(),
+        async (steps, [ending, pack], copies) => {
+          const file = newPath(`chain${(logs += 1)}.log`)
+          let [written, archives, seconds] = [0, 0, 1e9]
+          const write = (count: number): string[] => {
+            const lines = Array.from({ length: count }, () => `line ${(written += 1)}`)
+            appendFileSync(file, lines.map((line) => `${line}\n`).join(''))
+            utimesSync(file, (seconds += 10), seconds)
+            return lines
+          }
+          const rotate = (): void => {
+            for (let at = archives; at > 0; at -= 1)
+              renameSync(`${file}.${at}${ending}`, `${file}.${at + 1}${ending}`)
+            archives += 1
+            if (copies || ending) writeFileSync(`${file}.1${ending}`, pack(readFileSync(file)))
+            if (copies) truncateSync(file)
+            else if (ending) rmSync(file)
+            else renameSync(file, `${file}.1`)
+            utimesSync(`${file}.1${ending}`, seconds, seconds)
+          }
+          write(2)
+          let task = follow(file)
+          await task.next(2)
+          for (const { rotations, restarts } of steps) {
+            const lines = write(1)
+            for (const count of rotations) {
+              rotate()
+              lines.push(...write(count))
+            }
+            if (restarts) task = follow(file, task.positions)
+            expect([await task.next(lines.length), [...task.context.flags]]).toEqual([lines, []])
+          }
+        },
+      ),
+      { numRuns: 60 },
+    )
+  }, 60_000)
 })
 
 test('a line of 100 MB is reported with its place, and the lines around it arrive', async () => {
