@@ -94,6 +94,8 @@ export interface Session {
   alterStatement(table: string, change: ColumnChange): Promise<string>
   /** How far the server's own zone is ahead of UTC now, in seconds. */
   zoneSeconds(): Promise<number>
+  /** Changes when the table is truncated, replaced or rewritten. `table` is quoted. Undefined if the user may not see it. */
+  storageOf(table: string, path: readonly string[]): Promise<string | undefined>
   /** Whether the rows are written on another server. */
   isReplica(): Promise<boolean>
   /** Those of other sessions. Undefined if the user may not see them. */

@@ -101,6 +101,8 @@ const TEXT_KEY =
 /** An upsert would change any row that shares a unique value. If that row has another key, adding 1 to this number fails the statement. */
 const HIGHEST = '18446744073709551615'
 const [DUPLICATE, OUT_OF_RANGE] = [1062, 1690]
+const INNODB_TABLES = `SELECT table_name FROM information_schema.tables
+  WHERE table_schema = 'information_schema' AND table_name IN ('INNODB_TABLES', 'INNODB_SYS_TABLES')`
 const RUNNING_WRITES = `SELECT id FROM information_schema.processlist
   WHERE command IN ('Query', 'Execute', 'Bulk_execute') AND id <> CONNECTION_ID() AND LOWER(info) NOT REGEXP '^[[:space:]]*(select|show)'`
 const LOOK_ATTEMPTS = 50
@@ -161,6 +163,7 @@ function sessionOf(connection: Connection): Session {
   // MySQL keeps the types of a prepared statement's parameters after ALTER TABLE. So a changed table needs statements with a new text.
   const definitions = new Map<string, string>()
   let version = 0
+  let innodbTables: string | null | undefined
   const query: Session['query'] = async (sql, values) => {
     const [rows] = await (
       values ? calls.execute(`${sql} /* ${version} */`, values as Cell[]) : calls.query(sql)
@@ -239,6 +242,16 @@ function sessionOf(connection: Connection): Session {
     },
     zoneSeconds: async () =>
       Number((await query('SELECT TIMESTAMPDIFF(SECOND, UTC_TIMESTAMP(), NOW())'))[0]![0]),
+    async storageOf(_table, path) {
+      innodbTables ??= (await query(INNODB_TABLES))[0]?.[0]
+      if (!innodbTables) return undefined
+      // A partition's name continues with #.
+      const sql = `SELECT SUM(table_id) FROM information_schema.${innodbTables} WHERE SUBSTRING_INDEX(name, '#', 1) = ?`
+      const rows = await query(sql, [path.join('/')]).catch((error: unknown) => {
+        if (dialect.failureOf(error) !== 'right') throw error
+      })
+      return rows?.[0]![0] ?? undefined
+    },
     // The state of replication needs another right, and a writable server may replicate too.
     isReplica: async () =>
       (await query('SELECT @@read_only, @@innodb_read_only'))[0]!.some((value) => !/^(0|OFF)$/.test(value!)),

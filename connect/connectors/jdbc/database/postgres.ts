@@ -96,6 +96,8 @@ const KEYS_AND_TRIGGER = `SELECT (SELECT coalesce(json_agg(ARRAY(SELECT attname 
   FROM pg_class c WHERE c.oid = to_regclass($1) AND relkind IN ('r', 'p')`
 
 /** The session has db.timezone. Other sessions have the value that RESET would give. */
+const STORAGE = `SELECT sum(pg_relation_filenode(relid)::int8)::text
+  FROM (SELECT $1::regclass AS relid UNION SELECT relid FROM pg_partition_tree($1::regclass)) parts`
 const ZONE = `SELECT extract(epoch FROM (now() AT TIME ZONE reset_val) - (now() AT TIME ZONE 'UTC')) FROM pg_settings WHERE name = 'TimeZone'`
 
 /**
@@ -185,6 +187,7 @@ function sessionOf(client: Client): Session {
       return `ALTER TABLE ${table} ALTER ${name} ${type ? `TYPE ${type} USING ${name}::${type}` : 'DROP NOT NULL'}`
     },
     zoneSeconds: async () => Number((await query(ZONE))[0]![0]),
+    storageOf: async (table) => (await query(STORAGE, [table]))[0]![0] ?? undefined,
     isReplica: async () => (await query('SELECT pg_is_in_recovery()'))[0]![0] === 't',
     async openTransactions() {
       return (await query(TRANSACTIONS)).map(([id, pid, isWriting, start]) => ({

@@ -3,13 +3,14 @@ import { isDeepStrictEqual } from 'node:util'
 
 import { Inexact } from '../../../convert/inexact.ts'
 import { withConfidential } from '../../../plugin/confidential.ts'
-import type { Position, SourceRecord } from '../../../plugin/data.ts'
+import type { Flat, Position, SourceRecord } from '../../../plugin/data.ts'
 import type { SourceContext, SourceItem } from '../../../plugin/plugins.ts'
 import type { Database } from '../database/database.ts'
 import type { Column, OpenTransaction, Row } from '../database/dialect.ts'
 import { millisOf } from '../database/time-zone.ts'
 import { offsetText, serverSeconds, sessionZone } from '../server-zone.ts'
 import { type RowFormat, rowFormat } from './fields.ts'
+import { type FirstRow, firstRowOf, hasNewIds } from './first-row.ts'
 import { Horizon } from './horizon.ts'
 import type { Input } from './inputs.ts'
 import { type Place, RowOrder } from './row-order.ts'
@@ -31,12 +32,13 @@ export class InputReader {
   readonly #input: Input
   readonly #context: SourceContext<typeof SETTINGS>
   readonly #purpose: string
-  readonly #horizon = new Horizon()
+  #horizon = new Horizon()
   #columns: readonly Column[] | undefined
   #format!: RowFormat
   #order!: RowOrder
   #mark: bigint | undefined
   #place: Place | undefined
+  #firstRow: Flat | undefined
   #hasUtcTimes = false
   #rowsRead = 0
   /** Where the last two periods with rows began, and where the last one ended. */
@@ -68,6 +70,7 @@ export class InputReader {
       return 'done'
     }
     if (this.#place === undefined) yield* this.#start()
+    if (settings.mode === 'incrementing') yield* this.#followNewIds()
     const horizon = this.#horizon.advance(this.#mark, open)
     if (horizon === undefined) return this.#mark === undefined ? 'done' : 'blocked'
     const before = this.#place!
@@ -120,6 +123,44 @@ export class InputReader {
       `The source had missed at least ${missed} of the rows of ${this.#input.name} ${range}, because they appeared after it had read later rows. It sends all rows of that range again, but may not notice each such row. To prevent this, use mode=timestamp+incrementing and raise timestamp.delay.interval.ms (docs/connectors/jdbc.md#slow-transactions).`,
     )
     return range
+  }
+
+  /** Reads the table from its start if its ids have begun anew. */
+  async *#followNewIds(): AsyncGenerator<SourceItem[]> {
+    const { offsets, reportLoss } = this.#context
+    const [{ name }, { id }] = [this.#input, this.#place!]
+    const partition = { first_row_of: name }
+    const [former, now] = [this.#firstRow ?? offsets.get(partition), await this.#readFirstRow()]
+    if (now === undefined || isDeepStrictEqual(former, now)) return
+    this.#firstRow = now
+    if (former && id !== undefined && BigInt(now.id) <= BigInt(id) && hasNewIds(former, now)) {
+      reportLoss(
+        `ids of ${name}`,
+        `${name} has a new row with the id ${now.id}, as after a TRUNCATE or a swap. So the source reads it from there, and ids up to ${id} may come a second time.`,
+      )
+      this.#checkpoints = []
+      this.#horizon = new Horizon()
+      // The mark may be of the former rows.
+      this.#mark = undefined
+      yield [this.#moveTo({ time: undefined, id: String(BigInt(now.id) - 1n) })]
+    }
+    yield [{ partition, offset: now }]
+  }
+
+  async #readFirstRow(): Promise<FirstRow | undefined> {
+    const { path, from } = this.#input
+    if (!path) return undefined
+    using _ = this.#context.waitsFor('the database. Look for locks there')
+    const storageOf = (): Promise<string | undefined> =>
+      this.#database.call(this.#purpose, (session) => session.storageOf(from, path))
+    const storage = await storageOf()
+    if (storage === undefined) return undefined
+    const sql = `${this.#selectSql} WHERE ${this.#order.idSql} IS NOT NULL ${this.#order.orderBy} LIMIT 1`
+    const [row] = await this.#database.query(this.#purpose, sql)
+    if (!row) return undefined
+    const first = firstRowOf(storage, this.#columns!, this.#order.placeOf(row).id!, row)
+    // The row may be from a later storage.
+    return isDeepStrictEqual(first, this.#firstRow) || (await storageOf()) === storage ? first : undefined
   }
 
   /** Each session of Postgres takes as many ids as the sequence caches, and uses them at any later time. */

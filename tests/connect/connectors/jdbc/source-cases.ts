@@ -34,6 +34,30 @@ export function sourceCases(scene: Scene): void {
     expect(await scene.source(properties, first.positions()).ids(2)).toEqual([3, 2])
   })
 
+  const REFILL = 'INSERT INTO $t (n) VALUES (7), (8), (9)'
+  test.each<[name: string, sql: string, ids: number[]]>([
+    ['truncated', `$empty; ${REFILL}`, [1, 2, 3, 4]],
+    ['swapped', `DROP TABLE $t; ALTER TABLE $t_next RENAME TO $t; ${REFILL}`, [1, 2, 3, 4]],
+    ['rewritten', 'UPDATE $t SET n = 5 WHERE id = 2; $rewrite', [3]],
+    ['purged', 'DELETE FROM $t WHERE id = 1; $rewrite', [3]],
+    ['updated', 'UPDATE $t SET n = 5', [3]],
+    ['migrated', 'ALTER TABLE $t ADD more INT DEFAULT 1; $rewrite', [3]],
+  ])('mode=incrementing sends each row of a table that was %s, and none twice', async (table, sql, ids) => {
+    for (const name of [table, `${table}_next`]) await create(name)
+    await scene.sql(`INSERT INTO ${table} (n) VALUES (1), (2)`)
+    const first = scene.source(byTime(table, 'incrementing'))
+    await first.rows(2)
+    await first.stop()
+    await scene.sql(
+      `${sql}; INSERT INTO $t (n) VALUES (0)`
+        .replace('$empty', scene.either('TRUNCATE $t RESTART IDENTITY', 'TRUNCATE $t'))
+        .replace('$rewrite', scene.either('CLUSTER $t USING $t_pkey', 'ALTER TABLE $t FORCE'))
+        .replaceAll('$t', table),
+    )
+    const second = scene.source(byTime(table, 'incrementing'), first.positions())
+    expect([await second.ids(ids.length), second.context.flags.size]).toEqual([ids, ids.length > 1 ? 1 : 0])
+  })
+
   test('a restart at any offset misses no row with an equal timestamp', async () => {
     await create('equal')
     await scene.sql(
