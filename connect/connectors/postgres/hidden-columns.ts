@@ -26,6 +26,8 @@ interface Found extends TableName {
   readonly oid: number
   /** The tables that it is a partition of, and its own partitions. */
   readonly relatives: readonly string[]
+  /** It has got another name, schema or owner since its creation. */
+  readonly isRenamed: boolean
   readonly columns: readonly {
     readonly number: number
     readonly name: string
@@ -36,6 +38,8 @@ interface Found extends TableName {
 
 const tablesSql = (condition: string): string => `
   SELECT c.oid, nspname AS schema, relname AS name,
+    NOT EXISTS (SELECT FROM pg_type t JOIN pg_attribute a ON attrelid = typrelid AND attname = 'ctid'
+      WHERE t.oid = c.reltype AND t.xmin = a.xmin AND t.cmin = a.cmin) AS "isRenamed",
     ARRAY(WITH RECURSIVE parts(id) AS (SELECT c.oid UNION SELECT inhrelid FROM pg_inherits JOIN parts ON inhparent = id WHERE c.relkind = 'p')
       SELECT s.nspname || '.' || r.relname FROM pg_class r JOIN pg_namespace s ON s.oid = r.relnamespace
       WHERE r.oid <> c.oid AND r.oid = ANY(ARRAY(SELECT id FROM parts UNION SELECT relid::oid FROM pg_partition_ancestors(c.oid))) ORDER BY r.oid) AS relatives,
@@ -44,6 +48,8 @@ const tablesSql = (condition: string): string => `
           WHERE prrelid = c.oid AND to_jsonb(p) ->> 'prattrs' IS NOT NULL)) ORDER BY attnum), '[]')
       FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0) AS columns
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE ${condition}`
+const PARENTS = `relkind = 'p'`
+const ROTATED = `relkind IN ('r', 'p') AND nspname !~ '^(pg_|information_schema$)'`
 /** An asynchronous commit is visible before it is flushed. */
 const WAL_INSERTED = `SELECT (CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END - '0/0')::float8 AS lsn`
 
@@ -101,7 +107,8 @@ export class HiddenColumns {
     const [today] = await this.#refresh([oid])
     const known = this.#knownOf(oid)
     const names = table.columns.map(({ name }) => name)
-    const relatives = today?.relatives ?? (known.length > 0 ? [] : await this.#possibleParents(names))
+    // A table that came and went between two looks may have been a partition of any table with the same columns.
+    const relatives = today?.relatives ?? (known.length > 0 ? [] : await this.#tablesWith(names, PARENTS))
     const candidates =
       lsn === undefined
         ? names.map((name) => known.filter((column) => namesAt(column, Infinity).includes(name)))
@@ -147,7 +154,7 @@ export class HiddenColumns {
       const known = new Map(this.#knownOf(table.oid).map((column) => [column.number, column]))
       if (!this.#seen.has(table.oid) && known.size === 0) this.#checkInherited(table)
       this.#seen.add(table.oid)
-      const relatives = [...table.relatives, ...(await this.#formerParents(table))]
+      const relatives = [...table.relatives, ...(await this.#formerNames(table))]
       const columns = table.columns.map(({ number, name, isDropped, isAlwaysSent }): KnownColumn => {
         const former = known.get(number)
         const names = new Map<string, number | null>(
@@ -172,11 +179,11 @@ export class HiddenColumns {
     return tables
   }
 
-  /** A table that is new since the last look may have been a partition, and be detached by now. */
-  async #formerParents({ oid, relatives, columns }: Found): Promise<string[]> {
+  /** A table that is new since the last look may have been a partition, or have had the name of a table that is rotated. */
+  async #formerNames({ oid, relatives, columns, isRenamed }: Found): Promise<string[]> {
     const { highestOid } = this.#states
     if (highestOid === 0 || oid <= highestOid || relatives.length > 0) return []
-    return this.#possibleParents(presentNames(columns), true)
+    return this.#tablesWith(presentNames(columns), isRenamed ? ROTATED : PARENTS, !isRenamed)
   }
 
   /** An earlier release has stored no names, but the table's shape. That has each column that was not excluded. */
@@ -199,9 +206,9 @@ export class HiddenColumns {
     return JSON.parse(this.#states.columnNamesOf(oid) ?? '[]') as KnownColumn[]
   }
 
-  /** A table that came and went between two looks may have been a partition of any table with the same columns. */
-  async #possibleParents(names: readonly string[], needsAll = false): Promise<string[]> {
-    return (await this.#session.query<Found>(tablesSql(`relkind = 'p'`)))
+  /** The tables of this kind that have all these columns, and with `needsAll` no other. */
+  async #tablesWith(names: readonly string[], kind: string, needsAll = false): Promise<string[]> {
+    return (await this.#session.query<Found>(tablesSql(kind)))
       .filter(({ columns }) => names.every((name) => columns.some((column) => column.name === name)))
       .filter(({ columns }) => !needsAll || presentNames(columns).length === names.length)
       .map(fullName)

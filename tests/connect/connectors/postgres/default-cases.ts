@@ -654,6 +654,20 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       ])
     })
 
+    test('a table that was rotated before a look saw it hides what its first name hides', async () => {
+      await db.query('CREATE TABLE u (id int PRIMARY KEY, secret text)')
+      const rotate = (to: string): string =>
+        `ALTER TABLE u RENAME TO ${to}; CREATE TABLE u (LIKE ${to} INCLUDING ALL); INSERT INTO u VALUES (1, 'hush'); COMMIT`
+      const task = await after(
+        `${rotate('u1')}; ${rotate('u2')}; CREATE TABLE own (LIKE u INCLUDING ALL); INSERT INTO own VALUES (2, 'open')`,
+        { 'column.exclude.list': 'public.u.secret' },
+      )
+      await task.until(() => hasRead(task, 'public.u2') && hasRead(task, 'public.own'))
+      await caughtUp(task)
+      expect(task.events).toEqual(expect.arrayContaining(['r 1', 'c 2,open']))
+      expect([...task.events, ...asideOf(task)].join()).not.toContain('hush')
+    })
+
     test('the slot holds changes until they are set aside', async () => {
       const task = await after(`${FILLED}; DROP TABLE u`)
       const { topics } = task.context
