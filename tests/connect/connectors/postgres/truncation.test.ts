@@ -479,11 +479,17 @@ await describeWith(postgres, 'a TRUNCATE', (programs) => {
     const admin = stack.adopt(new Cluster({ bootstrap: brokers.address(1), login: ADMIN }), (own) =>
       own.close(),
     )
-    const grant = (more?: Properties) =>
-      createAcls(admin, aclsOf('connect', needsOf(name, 'source', keysOf(more)).grants))
-    await grant({ 'drift.handling.mode': 'warn' })
+    const without = needsOf(name, 'source', keysOf({ 'drift.handling.mode': 'warn' })).grants
+    await createAcls(
+      admin,
+      aclsOf(
+        'connect',
+        without.filter(([, , one]) => one !== `set-aside.${name}`),
+      ),
+    )
+    const scratch = 'CREATE TABLE u AS SELECT 1; DROP TABLE u; SELECT pg_stat_force_next_flush()'
     await start(
-      {},
+      { 'table.include.list': 'public.t,public.u' },
       {
         'bootstrap.servers': brokers.address(1),
         'security.protocol': 'SASL_PLAINTEXT',
@@ -495,10 +501,18 @@ await describeWith(postgres, 'a TRUNCATE', (programs) => {
     await db.query('TRUNCATE t')
     await says(`Read on the topic ${topic}`)
     await confirm()
-    await grant()
+    await db.query(scratch)
+    await says(`in the topic set-aside.${name}: the connector's Kafka user needs Create and Write on it.`)
+    await rest.call('DELETE', `/connectors/${name}/warnings`)
+    await waitUntil(async () => !(await status()).includes('warnings'), 'the warning ends', PATIENCE_MS)
+    await createAcls(admin, aclsOf('connect', needsOf(name, 'source', keysOf()).grants))
     await db.query('TRUNCATE t')
     await stores('[7]')
     expect(await status()).not.toMatch(/warnings|trace/)
+    // A task reports one kind of loss only once a minute.
+    await rest.call('POST', `/connectors/${name}/tasks/0/restart`)
+    await db.query(scratch)
+    await says(`They are in the topic set-aside.${name}.`)
     await rest.call('DELETE', `/connectors/${name}`)
   }, 120_000)
 })
