@@ -73,18 +73,19 @@ test(
 test(
   'after a power cut of all machines, two of them serve records, groups and transactions, and lose nothing',
   async () => {
-    const options = [
-      '--seed',
-      '1',
+    const options = ['--seed', '1', '--durable', '--faults', 'power cut everywhere and one stays off']
+    const report = await simulate(
+      'records,groups,copies',
+      ...options,
       '--seconds',
       '20',
-      '--durable',
-      '--faults',
-      'power cut everywhere and one stays off',
-    ]
-    const report = await simulate('records,groups,copies', ...options, '--runs', '2', '--story')
+      '--runs',
+      '2',
+      '--story',
+    )
     expect(report).toContain('FAULT: two machines serve')
-    const planted = simulate('records', ...options, '--runs', '20', '--plant', 'no log counts as synced')
+    // The run must outlast the wait for two machines, which begins again when they have started.
+    const planted = simulate('records', ...options, '--seconds', '80', '--plant', 'no log counts as synced')
     await expect(planted).rejects.toThrow(/^ {2}at [\d.]+ s: two machines do not serve/m)
   },
   TIMEOUT_MS,
