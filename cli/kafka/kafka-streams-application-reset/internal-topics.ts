@@ -68,7 +68,7 @@ function longerIdsOf(applicationId: string, topic: string): string[] {
   )
 }
 
-/** Our applications list `all` their topics in their offsets. Java lists only `some`: those that it reads. A tool's offsets say nothing. */
+/** How many internal topics the committed offsets name: `all` with our Streams, only the consumed ones with Java, and `none` after a tool's commit. */
 function knowledgeOf(offsets: readonly GroupOffset[], inputs: readonly string[]): 'all' | 'some' | 'none' {
   const committed = offsets.filter(({ metadata }) => decodeMetadata(metadata))
   const isOurs = committed.some(({ offset, metadata }) =>

@@ -24,13 +24,13 @@ const PACKED = /\.(gz|zst|xz|bz2|lz4|zip|Z)$/
 /** Returns the oldest first. A rotation may be renaming them, so it looks until nothing moves. */
 export async function rotatedFiles(file: string): Promise<Rotated[]> {
   for (let former: Rotated[] | undefined; ;) {
-    const files = await listed(file)
+    const files = await listOnce(file)
     if (isDeepStrictEqual(files, former)) return files
     former = files
   }
 }
 
-async function listed(file: string): Promise<Rotated[]> {
+async function listOnce(file: string): Promise<Rotated[]> {
   const [folder, name] = [dirname(file), basename(file)]
   const names = new Set(await readdir(folder).catch(() => []))
   const files: Rotated[] = []

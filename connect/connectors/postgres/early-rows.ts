@@ -169,9 +169,7 @@ export class EarlyRows {
     if (lacks.length > 0)
       this.#context.reportLoss(
         `first changes of ${table}`,
-        `The new table ${table} was altered before the task had published it. So its events may lack ${lacks.join(
-          ', and ',
-        )}. Copies get the present rows. Its first changes are set aside. ${place} To get events for each change of such a table, add it to the publication in the transaction that creates it.`,
+        `The new table ${table} was altered before the task had published it. So its events may lack ${lacks.join(', and ')}. Copies get the present rows. Its first changes are set aside. ${place} To get events for each change of such a table, add it to the publication in the transaction that creates it.`,
       )
     if (!hasRows && !of.hasKey && read) return this.#beginWithSnapshot(table, false)
     states.update(table, { early: skipped, earlyEnd: end, ...(isComplete && { lacks: null }) })

@@ -1,5 +1,5 @@
 /**
- * Decides how long the slot holds the WAL for new tables, and finds those that were dropped or renamed before a look had seen them.
+ * Decides how long the slot holds the WAL for new tables, and finds tables that were dropped or renamed before the task saw them.
  * Nothing remains of their keys, so their changes are set aside. Only the WAL shows them, and reading it is costly. So this reads it beside
  * the stream, at the start and after the catalog has lost a name.
  */

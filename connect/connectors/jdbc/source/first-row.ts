@@ -1,5 +1,5 @@
 /**
- * Notices that a table has begun its ids anew, as after a TRUNCATE or a swap. Maintenance gives a table new storage too, but keeps its
+ * Detects that a table's ids have restarted, as after a TRUNCATE or a swap. Maintenance gives a table new storage too, but keeps its
  * first row, or deletes it.
  */
 import { hash } from 'node:crypto'

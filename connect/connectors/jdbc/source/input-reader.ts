@@ -125,7 +125,7 @@ export class InputReader {
     return range
   }
 
-  /** Reads the table from its start if its ids have begun anew. */
+  /** Reads the table from its start if its ids have restarted. */
   async *#followNewIds(): AsyncGenerator<SourceItem[]> {
     const { offsets, reportLoss } = this.#context
     const [{ name }, { id }] = [this.#input, this.#place!]
