@@ -196,28 +196,47 @@ describe('before transaction version 2, the coordinator moves away and back', ()
     return (await described()).transactionState
   }
 
+  /** Begins a transaction while the coordinator is away. Returns its commit, and two connections from before. */
+  async function beginElsewhere(transactionalId: string) {
+    const producer = new TransactionalProducer(used.client, transactionalId)
+    await producer.init()
+    const { producerId, producerEpoch } = producer.identity
+    await coordinateAt(1, transactionalId)
+    const open = () => TestClient.connect(used.cluster.address(1))
+    const [old, givenUp] = [await open(), await open()]
+    await coordinateAt(2, transactionalId)
+    await used.client.send(used.cluster.address(2), AddPartitionsToTxn, 3, {
+      v3AndBelowTransactionalId: transactionalId,
+      v3AndBelowProducerId: producerId,
+      v3AndBelowProducerEpoch: producerEpoch,
+      v3AndBelowTopics: [{ name: TOPIC, partitions: [0] }],
+    })
+    await coordinateAt(1, transactionalId)
+    return { old, givenUp, commit: { transactionalId, producerId, producerEpoch, committed: true } }
+  }
+
   test(
     'a delayed commit does not end the next transaction, and a repeated one does',
     async () => {
-      const transactionalId = 'delayed'
-      const producer = new TransactionalProducer(used.client, transactionalId)
-      await producer.init()
-      const { producerId, producerEpoch } = producer.identity
-      await coordinateAt(1, transactionalId)
-      const old = await TestClient.connect(used.cluster.address(1))
-      await coordinateAt(2, transactionalId)
-      await used.client.send(used.cluster.address(2), AddPartitionsToTxn, 3, {
-        v3AndBelowTransactionalId: transactionalId,
-        v3AndBelowProducerId: producerId,
-        v3AndBelowProducerEpoch: producerEpoch,
-        v3AndBelowTopics: [{ name: TOPIC, partitions: [0] }],
-      })
-      await coordinateAt(1, transactionalId)
-      const request = { transactionalId, producerId, producerEpoch, committed: true }
-      const end = async () => errorName((await old.request(EndTxn, 3, request)).errorCode)
+      const { old, givenUp, commit } = await beginElsewhere('delayed')
+      const end = async () => errorName((await old.request(EndTxn, 3, commit)).errorCode)
       expect(await end()).toBe('CONCURRENT_TRANSACTIONS')
-      expect(await coordinateAt(1, transactionalId)).toBe('Ongoing')
+      expect(await coordinateAt(1, 'delayed')).toBe('Ongoing')
       expect(await end()).toBe('NONE')
+      for (const client of [old, givenUp]) client.close()
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'a delayed commit of Java before 2.4 does not keep the next transaction from being aborted',
+    async () => {
+      const { old, givenUp, commit } = await beginElsewhere('delayed v1')
+      givenUp.send(EndTxn, 1, commit)
+      givenUp.close()
+      expect(await coordinateAt(1, 'delayed v1')).toBe('Ongoing')
+      const { errorCode } = await old.request(EndTxn, 1, { ...commit, committed: false })
+      expect(errorName(errorCode)).toBe('NONE')
       old.close()
     },
     TIMEOUT_MS,

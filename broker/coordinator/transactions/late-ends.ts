@@ -9,8 +9,8 @@
 export interface Origin {
   readonly openedMs: number
   readonly receivedMs: number
-  /** The client sends each EndTxn once, so it has no delayed one, and a refusal would fail its commit. */
-  readonly neverRepeats: boolean
+  /** The connection has stayed open after the request. A client closes one that it gives up. */
+  readonly hasStayedOpen?: boolean
 }
 
 export class LateEnds {
@@ -30,8 +30,8 @@ export class LateEnds {
   }
 
   /** Whether the producer must repeat this EndTxn before it counts. */
-  mustBeRepeated({ openedMs, receivedMs, neverRepeats }: Origin, nowMs: number): boolean {
-    const newestMs = this.#newestMs ?? (neverRepeats ? openedMs : this.#returnedMs)
+  mustBeRepeated({ openedMs, receivedMs, hasStayedOpen }: Origin, nowMs: number): boolean {
+    const newestMs = this.#newestMs ?? (hasStayedOpen ? openedMs : this.#returnedMs)
     const isRepeated = openedMs === this.#refused?.openedMs && receivedMs > this.#refused.atMs
     if (openedMs >= newestMs || isRepeated) return false
     this.#refused = { openedMs, atMs: nowMs }

@@ -14,11 +14,9 @@ export async function fencedAs<T>(knowsFenced: boolean, action: () => Promise<T>
 }
 
 /** Lets the coordinator tell a delayed request of an older producer from its next transaction. */
-export function originOf({ session, receivedMs, clock, apiVersion }: RequestContext): Origin {
+export function originOf({ session, receivedMs, clock }: RequestContext): Origin {
   return {
     openedMs: session.openedMs,
     receivedMs: receivedMs?.() ?? clock.monotonicMs(),
-    // That may be kafkajs, whose producer takes no further transaction after a failed EndTxn. Java before 2.4 looks the same.
-    neverRepeats: apiVersion === 1 && session.library === '',
   }
 }
