@@ -1,6 +1,13 @@
 /** Finds and deletes an application's changelogs and repartition topics. */
-import { type GroupOffset, isConsumerGroup, listGroups } from '../../../client/admin/groups.ts'
+import {
+  type GroupOffset,
+  isConsumerGroup,
+  listGroupOffsets,
+  listGroups,
+} from '../../../client/admin/groups.ts'
 import { deleteTopics } from '../../../client/admin/topic-changes.ts'
+import type { Cluster } from '../../../client/cluster.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import { decodeMetadata, ownTopicsOf, STEPS } from '../../../streams/tasks/offset-metadata.ts'
 import { exceptionOf, ToolError } from '../../failures.ts'
 import { listText, type Session, topicsOf } from './options.ts'
@@ -44,11 +51,12 @@ export async function topicsToDelete(session: Session, offsets: readonly GroupOf
   })
   if (isSpecified) return topics
 
-  // Most stores have dashes in their names. So for Java, only a second topic of the same name is a sign of another application.
+  // Most stores have dashes in their names. So for Java, an id without a group counts only if it has a topic of the same name.
   const hasTwin = (id: string): boolean =>
     fitting.some((one) => isInternalTo(id, one) && fitting.includes(applicationId + one.slice(id.length)))
+  const hidden = await hiddenGroups(cluster, new Set(topics.flatMap(otherIdsOf)))
   const doubtful = topics.filter((topic) =>
-    otherIdsOf(topic).some((id) => knowledge === 'none' || hasTwin(id)),
+    otherIdsOf(topic).some((id) => knowledge === 'none' || hidden.has(id) || hasTwin(id)),
   )
   if (doubtful.length === 0) return topics
   const own = topics.filter((topic) => !doubtful.includes(topic))
@@ -57,6 +65,17 @@ export async function topicsToDelete(session: Session, offsets: readonly GroupOf
     'java.lang.IllegalStateException',
     `To keep them, add --internal-topics ${own.join() || "''"}\nIf they belong to ${applicationId}, add --internal-topics ${topics.join()}`,
   )
+}
+
+/** The groups of which this user may not know whether they exist. */
+async function hiddenGroups(cluster: Cluster, ids: ReadonlySet<string>): Promise<Set<string>> {
+  const hidden = new Set<string>()
+  for (const id of ids)
+    await listGroupOffsets(cluster, id).catch((error: unknown) => {
+      if (error instanceof KafkaError && error.error === 'GROUP_AUTHORIZATION_FAILED') hidden.add(id)
+      else if (!(error instanceof KafkaError && error.error === 'GROUP_ID_NOT_FOUND')) throw error
+    })
+  return hidden
 }
 
 /** The other applications whose internal topic could have this name. */

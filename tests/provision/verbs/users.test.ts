@@ -201,6 +201,31 @@ test('--streams gives the rights to run an application exactly once, and to rese
   })
 })
 
+test('a reset does not delete the topics of an application whose group the user may not see', async () => {
+  const file = newPath('bills.properties')
+  const added = await run('add-user bills --read orders --streams bills --json')
+  writeFileSync(file, (JSON.parse(added) as Credentials).snippet)
+  const own = (line: string) =>
+    runOurs(`kafka-${line} --bootstrap-server ${shop.bootstrap[0]} --command-config ${file}`)
+  await own('topics --create --topic bills-v2-sums-changelog')
+  const admin = clientOf(cluster.firstUser!)
+  const consumer = admin.consumer({ groupId: 'bills' })
+  const joined = new Promise((resolve) => consumer.on(consumer.events.GROUP_JOIN, resolve))
+  await consumer.subscribe({ topic: 'orders' })
+  await consumer.run({ autoCommit: false, eachMessage: async () => {} })
+  await joined
+  // Java's form of a partition's time.
+  await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '0', metadata: 'AgAAAAAAAAAH' }])
+  await consumer.disconnect()
+
+  const reset = 'streams-application-reset --application-id bills --input-topics orders'
+  const { code, stderr } = await own(reset)
+  expect(code).toBe(1)
+  const [keep] = /--internal-topics \S+/.exec(stderr)!
+  expect((await own(`${reset} ${keep}`)).code).toBe(0)
+  expect((await own('topics --list')).stdout).toContain('bills-v2-sums-changelog')
+})
+
 test('remove-user works while a broker is down', async () => {
   process.kill(cluster.brokers[0]!.pid, 'SIGKILL')
   expect(JSON.parse(await run('remove-user shop --json'))).toMatchObject({
