@@ -18,6 +18,9 @@ import {
   type ResourceType,
 } from '../../common/protocol/acl-codes.ts'
 
+/** A deny on the cluster for the principal `OAuth:NAME` keeps OAuth tokens from naming that user. */
+export const OAUTH_PRINCIPAL = 'OAuth:'
+
 export interface Asker {
   /** The name without `User:`. */
   readonly user: string
@@ -107,6 +110,11 @@ export class AclRule {
     return Object.keys(RESOURCE_CODES).some((type) =>
       principals.some((principal) => this.#indexes.has(`${type} ${principal}`)),
     )
+  }
+
+  isReserved(user: string): boolean {
+    const index = this.#indexes.get(`Cluster ${OAUTH_PRINCIPAL}${user}`)
+    return index?.some(({ permission }) => permission === 'deny') === true
   }
 
   decide({ operation, type, name, user, teams, host }: Question): Decision {

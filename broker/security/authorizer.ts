@@ -113,6 +113,11 @@ export class Authorizer {
     )
   }
 
+  /** Whether an ACL keeps OAuth tokens from naming the user. */
+  isReserved(user: string): boolean {
+    return this.#rule.isReserved(user)
+  }
+
   close(): void {
     this.#unsubscribe?.()
   }

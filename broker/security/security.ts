@@ -112,6 +112,7 @@ export class Security {
         audit,
         tokens,
         isKnown: (identity) => this.#authorizer.knows(identity),
+        isReserved: (user) => this.#authorizer.isReserved(user),
         decoySecret: await shareDecoySecret(this.#options),
         signal: this.#closed.signal,
       })

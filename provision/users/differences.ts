@@ -17,7 +17,15 @@ import { takenText, type ShareGroups } from '../on-host/queues.ts'
 import { quote } from '../commands/shell.ts'
 import { inLine } from '../../diagnosis/words.ts'
 import type { Found } from '../plan/difference.ts'
-import { aclsByTeam, aclsByUser, entryOf, rulesText, wantedAcls, wantedTeamAcls } from './rights.ts'
+import {
+  aclsByTeam,
+  aclsByUser,
+  entryOf,
+  reservationOf,
+  rulesText,
+  wantedAcls,
+  wantedTeamAcls,
+} from './rights.ts'
 import { companionOfUser } from '../cluster-file/companions/list.ts'
 import { SOURCE_KEY } from '../../common/mirror.ts'
 import { NONE_COPIED, type CopiedAcls } from './copied-acls.ts'
@@ -43,7 +51,10 @@ export function differencesFrom(
   const users = isSecure ? Object.entries(file.users ?? {}) : []
   return [
     // Rights come first, so that a topic that brokers refuse does not hold up a revocation.
-    ...users.flatMap(([name, user]) => rightsDifferences(name, user, present?.get(name), copied)),
+    ...users.flatMap(([name, user]) => [
+      ...reservationDifferences(name, user, image),
+      ...rightsDifferences(name, user, present?.get(name), copied),
+    ]),
     ...(isSecure ? teamDifferences(file, image) : []),
     ...Object.entries(file.topics ?? {}).flatMap(([name, topic]) =>
       ofQueues.includes(name) ? [] : topicDifferences(name, topic, image?.topics.get(name)),
@@ -129,6 +140,27 @@ function teamDifferences(
     )
     return found.map((difference) => ({ ...difference, name: `Team:${name}` }))
   })
+}
+
+export function reservationDifferences(
+  name: string,
+  { login }: UserSettings,
+  image: MetadataImage | undefined,
+): UsersDifference[] {
+  const [acl, isWanted] = [reservationOf(name), login === 'certificate']
+  const isPresent = image?.acls.values().some((acls) => missingIn(acls, [acl]).length === 0) === true
+  if (isWanted === isPresent) return []
+  const rule = 'deny OAuth tokens with this name'
+  return [
+    {
+      kind: 'acl',
+      name: acl.principal,
+      before: isPresent ? rule : null,
+      after: isWanted ? rule : null,
+      done: `${isWanted ? 'reserved' : 'no longer reserved'} the name ${name} for certificates`,
+      request: { to: 'change rights', grant: isWanted ? [acl] : [], revoke: isWanted ? [] : [acl] },
+    },
+  ]
 }
 
 export function rightsDifferences(

@@ -19,7 +19,13 @@ import { quote } from '../commands/shell.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { securityModeOf } from '../plan/security.ts'
 import { checkClientOptions, connect, type ClientSettings, type ClientOptions } from './connect.ts'
-import { rightsDifferences, topicDifferences, usesPassword, type Change } from './differences.ts'
+import {
+  reservationDifferences,
+  rightsDifferences,
+  topicDifferences,
+  usesPassword,
+  type Change,
+} from './differences.ts'
 import { newEntry, newTopicRemarks } from './new-user.ts'
 import { aclsByUser, entryOf, rulesText } from './rights.ts'
 import { demandSecurity, noSuchUser, superUsersOf, type UserCluster } from './user-cluster.ts'
@@ -71,6 +77,7 @@ export async function addUser(
     ([topic]) => user.write?.includes(topic) && !exists(topic),
   )
   const credentials = await admit(cluster, name, user, options, [
+    ...reservationDifferences(name, user, image),
     ...rightsDifferences(name, user, aclsByUser(image).get(name), copied),
     ...topics.flatMap(([topic, settings]) => topicDifferences(topic, settings)),
   ])
@@ -210,6 +217,7 @@ export async function removeUser(cluster: UserCluster, name: string): Promise<Re
   const changes = [
     ...(image.credentials.has(name) ? [password] : []),
     ...rightsDifferences(name, {}, acls.get(name)),
+    ...reservationDifferences(name, {}, image),
   ]
   const listed = entryOf(file, name)
   if (name === '*' || (listed === undefined && changes.length === 0)) throw noSuchUser(cluster, name)

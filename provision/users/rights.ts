@@ -1,5 +1,6 @@
 /** Turns a user's entry in cluster.yaml into Kafka's ACLs, and ACLs into words. The functions are pure. */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { OAUTH_PRINCIPAL } from '../../broker/security/acl-rule.ts'
 import { CLUSTER_NAME, RESOURCE_CODES, type Acl, type ResourceType } from '../../common/protocol/acl-codes.ts'
 import { streamsRights } from '../../common/security/streams-rights.ts'
 import type { TeamSettings } from '../cluster-file/oauth.ts'
@@ -114,13 +115,28 @@ export function aclsOf(user: string, grants: readonly Grant[]): Acl[] {
 
 /** The cluster's ACLs by user. The user `*` stands for all users. */
 export function aclsByUser({ acls }: Pick<MetadataImage, 'acls'>): Map<string, Acl[]> {
-  const ofUsers = [...acls.values()].flat().filter(({ principal }) => !principal.startsWith(TEAM))
+  const ofUsers = [...acls.values()]
+    .flat()
+    .filter(({ principal }) => ![TEAM, OAUTH_PRINCIPAL].some((type) => principal.startsWith(type)))
   return Map.groupBy(ofUsers, ({ principal }) => principal.replace(/^User:/, ''))
 }
 
 export function aclsByTeam({ acls }: Pick<MetadataImage, 'acls'>): Map<string, Acl[]> {
   const ofTeams = [...acls.values()].flat().filter(({ principal }) => principal.startsWith(TEAM))
   return Map.groupBy(ofTeams, ({ principal }) => principal.slice(TEAM.length))
+}
+
+/** Brokers do not know who has a certificate. This ACL tells them that no OAuth token may name the user. */
+export function reservationOf(user: string): Acl {
+  return {
+    resourceType: 'Cluster',
+    resourceName: CLUSTER_NAME,
+    patternType: 'literal',
+    operation: 'all',
+    principal: OAUTH_PRINCIPAL + user,
+    host: '*',
+    permission: 'deny',
+  }
 }
 
 export function wantedTeamAcls(name: string, team: TeamSettings): Acl[] {

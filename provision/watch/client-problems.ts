@@ -132,12 +132,10 @@ const MISTAKES: readonly Mistake[] = [
   },
   {
     kind: 'client-login-fails',
-    said: /^login failed: the user .* has a password, so a token/,
-    cause: 'the token is valid, but its name belongs to a user with a password.',
+    said: /^login failed: the user .*, so a token cannot have that name/,
+    cause: 'the token is valid, but its name belongs to a user with a password or a certificate.',
     command: () =>
-      say(
-        'if both are the same user, delete the password, or add the name to the setting sasl.oauthbearer.shared.users',
-      ),
+      say('if both are the same user, add the name to the setting sasl.oauthbearer.shared.users'),
   },
   { kind: 'client-login-fails', said: /^login failed: ./ },
 ]

@@ -92,7 +92,7 @@ export const RIGHTS_KEYS = {
   'sasl.oauthbearer.shared.users': {
     type: 'list',
     default: [],
-    doc: 'Users with a password who may also log in with an OAuth token, or * for all. With an authorizer, the broker refuses a token that names any other user with a password.',
+    doc: 'Users with a password or a certificate who may also log in with an OAuth token, or * for all. With an authorizer, the broker refuses a token that names any other such user.',
   },
   'super.users': {
     type: 'string',

@@ -63,7 +63,7 @@ export function issuerProblem(all: readonly Issuer[], index: number): [keyof Iss
     : ['jwksUrl', 'must be an https:// or file:/// URL without a password, because brokers trust those keys']
 }
 
-/** Whether this value of the setting lets a token name the user, although the user has a password. */
+/** Whether this value of the setting lets a token name the user, although the user logs in another way. */
 export function isShared(user: string, sharedUsers: readonly string[]): boolean {
   return sharedUsers.includes(user) || sharedUsers.includes('*')
 }

@@ -23,7 +23,7 @@ import { decodeText } from '../../../common/runtime/text-file.ts'
 import { claimsText, namesIn } from '../../../common/security/token-names.ts'
 import { type Files, replaceFile } from '../../storage/files.ts'
 import type { Identity } from '../access.ts'
-import { isSafeUrl, ISSUERS_SETTING, type Issuer, SHARED_USERS_SETTING } from './issuers.ts'
+import { isSafeUrl, ISSUERS_SETTING, type Issuer } from './issuers.ts'
 import {
   checkAuthorizationId,
   LoginError,
@@ -31,6 +31,7 @@ import {
   type Proof,
   type Step,
 } from './mechanism.ts'
+import type { WhyTaken } from './taken-names.ts'
 import { unescapeName } from '../../../common/security/scram.ts'
 
 /** Only asymmetric algorithms: with any other, the published key would be enough to sign. */
@@ -55,11 +56,10 @@ export interface TokenRules {
   readonly userClaim: string
   readonly clockSkewSeconds: number
   readonly clock: Clock
-  /** Whether the name belongs to a user with a password, whose permissions a token must not get. */
-  readonly isTaken?: (user: string) => boolean
+  readonly whyTaken?: WhyTaken
 }
 
-export interface IssuersRules extends Pick<TokenRules, 'clockSkewSeconds' | 'clock' | 'isTaken'> {
+export interface IssuersRules extends Pick<TokenRules, 'clockSkewSeconds' | 'clock' | 'whyTaken'> {
   readonly issuers: readonly (Issuer & Pick<TokenRules, 'keyOf'>)[]
   /** The audiences that are clients with which people log in, each after its issuer's prefix. */
   readonly loginClients: readonly string[]
@@ -80,7 +80,7 @@ export function oauthBearer(rules: TokenRules): Step {
         'the token has the claim aud, but sasl.oauthbearer.expected.audience is not set',
         user,
       )
-    if (rules.isTaken?.(user)) throw takenName(user)
+    refuseTaken(user, rules.whyTaken)
     return proofOf({ user, provenBy: 'oauth', isBroker: false }, claims, rules)
   })
 }
@@ -90,7 +90,7 @@ export function oauthBearerOfIssuers({
   issuers,
   loginClients,
   isKnown,
-  isTaken,
+  whyTaken,
   ...timing
 }: IssuersRules): Step {
   return stepOf(async (token) => {
@@ -113,7 +113,7 @@ export function oauthBearerOfIssuers({
       prefix !== '' || !issuers.some((other) => other !== entry && name.startsWith(other.prefix))
     const { user } = names
     if (!isOwn(user)) throw new LoginError("the user's name has the prefix of another issuer", user)
-    if (prefix === '' && isTaken?.(user)) throw takenName(user)
+    if (prefix === '') refuseTaken(user, whyTaken)
     const identity: Identity = { user, teams: names.teams.filter(isOwn), provenBy: 'oauth', isBroker: false }
     // Some issuers give anybody a token for any audience. The ACLs of `User:*` are not meant for them.
     if (!isKnown(identity))
@@ -122,12 +122,9 @@ export function oauthBearerOfIssuers({
   })
 }
 
-function takenName(user: string): LoginError {
-  return new LoginError(
-    `the user ${user} has a password, so a token cannot have that name. If both are the same user, delete the password, ` +
-      `or add the name to the brokers' setting ${SHARED_USERS_SETTING}`,
-    user,
-  )
+function refuseTaken(user: string, whyTaken: WhyTaken | undefined): void {
+  const why = whyTaken?.(user)
+  if (why !== undefined) throw new LoginError(why, user)
 }
 
 /** A provider may put a client's id into `aud` of tokens for other applications. Keycloak does so by default. */

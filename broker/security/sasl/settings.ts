@@ -14,18 +14,13 @@ import { hasAuthorizer } from '../authorizer.ts'
 import { isScramMechanism, SCRAM_MECHANISMS } from '../../../common/security/scram.ts'
 import { LoginLimits } from '../login-limits.ts'
 import { logIn, type PasswordLogin } from '../../../common/security/log-in.ts'
-import {
-  isShared,
-  ISSUERS_SETTING,
-  LOGIN_CLIENTS_SETTING,
-  parseIssuers,
-  SHARED_USERS_SETTING,
-} from './issuers.ts'
+import { ISSUERS_SETTING, LOGIN_CLIENTS_SETTING, parseIssuers } from './issuers.ts'
 import { jaasOptions } from './jaas.ts'
 import type { LoginRules, Mechanism } from './login.ts'
 import type { Step } from './mechanism.ts'
 import type { ProviderKeysOptions } from './oauth-bearer.ts'
 import { Passwords, type PasswordsOptions } from './passwords.ts'
+import { type OtherLogins, takenNames, type WhyTaken } from './taken-names.ts'
 
 const SUPPORTED = [...Object.keys(SCRAM_MECHANISMS), 'PLAIN', 'OAUTHBEARER']
 const JAAS_USER = 'user_'
@@ -40,6 +35,7 @@ export interface SaslOptions extends Omit<PasswordsOptions, 'limits'> {
   readonly files?: Files | undefined
   /** Whether an ACL names the user or one of the teams. */
   readonly isKnown?: (identity: Identity) => boolean
+  readonly isReserved?: OtherLogins['isReserved']
 }
 
 /** The constructor and `rulesOf` throw a ConfigError if no login could work with the settings. */
@@ -116,7 +112,7 @@ export class SaslSettings {
     const settings = config.ofListener(listener, 'OAUTHBEARER')
     const { oauthBearer, oauthBearerOfIssuers, ProviderKeys } = await import('./oauth-bearer.ts')
     const timing = { clock, clockSkewSeconds: settings.get('sasl.oauthbearer.clock.skew.seconds') }
-    const isTaken = this.#takenNames()
+    const whyTaken = this.#takenNames()
     const list = settings.get(ISSUERS_SETTING)
     if (list) {
       const issuers = parseIssuers(settings.nameOf(ISSUERS_SETTING), list).map((entry) => {
@@ -128,7 +124,7 @@ export class SaslSettings {
         }
       })
       const loginClients = settings.get(LOGIN_CLIENTS_SETTING) ?? []
-      return oauthBearerOfIssuers({ issuers, loginClients, isKnown, isTaken, ...timing })
+      return oauthBearerOfIssuers({ issuers, loginClients, isKnown, whyTaken, ...timing })
     }
     const url = URL.parse(settings.get('sasl.oauthbearer.jwks.endpoint.url') ?? '')
     if (url === null || !['https:', 'http:', 'file:'].includes(url.protocol)) {
@@ -142,23 +138,22 @@ export class SaslSettings {
       issuer: settings.get('sasl.oauthbearer.expected.issuer'),
       audiences: settings.get('sasl.oauthbearer.expected.audience') ?? [],
       userClaim: settings.get('sasl.oauthbearer.sub.claim.name'),
-      isTaken,
+      whyTaken,
       ...timing,
     })
   }
 
-  /** Permissions belong to a name on all listeners, so the passwords of all of them count. */
-  #takenNames(): (user: string) => boolean {
-    const { config, metadata } = this.#options
-    if (!hasAuthorizer(config)) return () => false
+  #takenNames(): WhyTaken {
+    const { config, metadata, isReserved = () => false } = this.#options
+    if (!hasAuthorizer(config)) return () => undefined
     const listed = config.listeners
       .filter(({ securityProtocol }) => usesSasl(securityProtocol))
       .filter(({ name }) => config.ofListener(name).get('sasl.enabled.mechanisms').includes('PLAIN'))
       .flatMap(({ name }) => [...listedUsers(config, name).keys()])
     const configured = new Set([...listed, this.#brokers?.user])
-    return (user) =>
-      (configured.has(user) || metadata.image.credentials.has(user)) &&
-      !isShared(user, config.get(SHARED_USERS_SETTING))
+    const hasPassword = (user: string): boolean =>
+      configured.has(user) || metadata.image.credentials.has(user)
+    return takenNames(config, { hasPassword, isReserved })
   }
 
   #keysAt(url: URL, listener: string, settings: SettingsOfListener): ProviderKeysOptions {

@@ -145,7 +145,7 @@ describe('a token with the name of a user who has a password', () => {
   const as = (sub: string) => connect({ mechanism: 'OAUTHBEARER', token: provider.token({ sub }) })
   const refusal = {
     code: 58,
-    text: expect.stringMatching(/has a password.* delete the password.*shared.users/),
+    text: expect.stringMatching(/has a password.*shared.users, or delete the password/),
   }
 
   test('of the JAAS options is refused', () => expect(as(ADMIN.user)).rejects.toMatchObject(refusal))
@@ -157,6 +157,9 @@ describe('a token with the name of a user who has a password', () => {
     await (await connect(ADMIN)).request(AlterUserScramCredentials, 0, { deletions, upsertions: [] })
     expect(await principalOf(await as('moved'))).toBe('User:moved')
   })
+
+  test('or of clients without a login is refused', () =>
+    expect(as('ANONYMOUS')).rejects.toMatchObject({ text: expect.stringContaining('without a login') }))
 
   test('counts if the name is shared', async () => {
     await admin.setPassword('both', SHOP.password)
