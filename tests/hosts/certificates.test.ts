@@ -10,9 +10,15 @@ import { writeFile } from 'node:fs/promises'
 import { execa } from 'execa'
 
 import { rotateCertificatesOfHosts, type RotationRequest } from '../../provision/apply/rotate-hosts.ts'
-import { BROKER_UNIT, CERTIFICATE_FILES, QUORUM_UNIT } from '../../provision/commands/host-layout.ts'
+import {
+  BROKER_UNIT,
+  CERTIFICATE_FILES,
+  CONFIG_FILES,
+  QUORUM_UNIT,
+} from '../../provision/commands/host-layout.ts'
 import { Authority } from '../../provision/certificates/authority.ts'
 import { set } from '../../provision/verbs/set.ts'
+import { upgrade } from '../../provision/verbs/upgrade.ts'
 import { access, addUser, connect, removeUser, resetPassword } from '../../provision/verbs/users.ts'
 import { kcat as kcatProgram } from '../setup/kcat.ts'
 import { afterRefusalInCi } from '../support/in-ci.ts'
@@ -239,5 +245,20 @@ END
     await run(await snippetOf('meter'), '-P', '-t', 'readings')
     expect(await run(await snippetOf('admin'), '-C', '-t', 'readings', '-e')).toContain('one record')
     expect(await used.trial.provision()).toMatchObject({ changes: [], restarted: [] })
+  })
+
+  test('upgrade stops for a user of tokens who has an old password, until its line is applied', async () => {
+    const { trial } = used
+    await trial.writeClusterFile()
+    await addUser.perform(await trial.placeOfFile(), { client: 'kcat', read: ['orders'] }, ['job'])
+    const users = { ...(trial.keys['users'] as object), job: { login: 'oauth', read: ['orders'] } }
+    trial.keys = { ...trial.keys, users }
+    await trial.changeCheckout()
+    const before = await restarts()
+    const refusal = await upgrade.perform(trial.place(), {}).then(String, String)
+    expect(await restarts()).toEqual(before)
+    const [, key, value] = /would refuse the tokens of job,.*\n(\S+): (job)$/.exec(refusal)!
+    expect((await trial.provision({ settings: { [key!]: value! } })).restarted).toHaveLength(3)
+    expect(await trial.onHost(1, `cat ${CONFIG_FILES[BROKER_UNIT]}`)).toContain(`${key}=job`)
   })
 })

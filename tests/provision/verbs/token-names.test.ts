@@ -4,10 +4,12 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 
 import type { Credentials } from '../../../provision/users/manage.ts'
+import { runOurs } from '../../cli/harness/in-process.ts'
 import { AUDIENCE, identityProvider, ISSUER } from '../../support/identity-provider.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { TestClient } from '../../support/test-client.ts'
 import { useLocalCluster } from '../../support/use-local-cluster.ts'
+import { waitUntil } from '../../support/wait-until.ts'
 
 const newPath = tempFolder()
 const { folder, usersFile, run } = useLocalCluster()
@@ -16,7 +18,7 @@ const provider = identityProvider()
 test('a token cannot name a user with a certificate, unless the name is shared', async () => {
   const keys = newPath('keys.json')
   writeFileSync(keys, JSON.stringify(provider.jwks))
-  await run('--secure')
+  const { firstUser } = JSON.parse(await run('--secure --json')) as { firstUser: Credentials }
   await run('stop')
   const oauth = [{ issuer: ISSUER, audience: AUDIENCE, jwksUrl: pathToFileURL(keys).href, prefix: '' }]
   appendFileSync(usersFile, `oauth: ${JSON.stringify(oauth)}\n`)
@@ -34,6 +36,12 @@ test('a token cannot name a user with a certificate, unless the name is shared',
   expect(await logIn('robot')).toBe('admitted')
   expect(await logIn('sensor')).toMatch(/sensor logs in by certificate.* sasl.oauthbearer.shared.users$/)
 
+  const file = newPath('admin.properties')
+  writeFileSync(file, firstUser.snippet)
+  const asAdmin = `--bootstrap-server ${robot.bootstrap[0]} --command-config ${file}`
+  await runOurs(`kafka-acls --add --deny-principal OAuth:robot --cluster ${asAdmin}`)
+  await waitUntil(async () => /by certificate/.test(await logIn('robot')), 'the name is reserved')
+
   await run('remove-user meter')
   await run('add-user meter --login oauth --write a')
   expect(await logIn('meter')).toBe('admitted')
@@ -44,6 +52,6 @@ test('a token cannot name a user with a certificate, unless the name is shared',
       path.join(folder, `broker${id}/server.properties`),
       'sasl.oauthbearer.shared.users=sensor\n',
     )
-  expect(await run('apply')).not.toContain('OAuth:')
+  await run('apply')
   expect(await logIn('sensor')).toBe('admitted')
 }, 300_000)
