@@ -17,9 +17,10 @@ import type { PartitionLog } from '../storage/log/partition-log.ts'
 import type { Segment } from '../storage/segment/segment.ts'
 import { ByteRate } from '../../common/runtime/byte-rate.ts'
 import { ChoreQueue, type Problem } from './chore-queue.ts'
-import type { ChoreOptions } from './chore.ts'
+import type { Chore, ChoreOptions } from './chore.ts'
 import { DeletedTopics } from './deleted-topics.ts'
 import { type GroupOffset, manifestsOf } from './deletions.ts'
+import { KeptRecords } from './kept-records.ts'
 import { TOPICS } from './layout.ts'
 import { bytesOf, type Manifest } from './manifest.ts'
 import { MetadataBackup, type Seal } from './metadata-backup.ts'
@@ -61,8 +62,8 @@ export interface BackupOptions extends Omit<ChoreOptions, 'signal'>, Pick<Taking
   readonly committing: () => number[]
 }
 
-interface Running {
-  readonly chore: PartitionBackup
+interface Running<C extends Chore = PartitionBackup> {
+  readonly chore: C
   end(): void
 }
 
@@ -77,6 +78,7 @@ export class Backup {
   readonly #tieredRate: ByteRate
   readonly #deleted: DeletedTopics
   readonly #led = new Map<string, Running & { readonly partition: Partition }>()
+  readonly #followed = new Map<string, Running<KeptRecords>>()
   /** The logs that this broker led when their topic was deleted. */
   readonly #orphans = new WeakMap<PartitionLog, { topic: TopicImage; leaderEpoch: number }>()
   readonly #totals = { uploadedBytes: 0, missedRecords: 0 }
@@ -124,7 +126,7 @@ export class Backup {
       const leftMs = Math.ceil(this.#points.dueMs - clock.monotonicMs())
       return leftMs > 0 ? Math.min(leftMs, lookEveryMs()) : lookEveryMs()
     }
-    // The last process may have kept deleted records for their upload. They stay until the partition has a leader.
+    // The last process may have kept deleted records for their upload. They stay until the partition has a chore.
     for (const log of logs.logs()) {
       const hasDeleted = (log.segments()[1]?.baseOffset ?? Infinity) <= log.logStartOffset
       if (hasDeleted && log.spareBytes > 0) log.keepSegmentsFrom(0)
@@ -243,15 +245,20 @@ export class Backup {
   #follow(name: string, index: number): void {
     const { replicas, metadata } = this.#options
     const key = partitionDirectoryName(name, index)
-    this.#led.get(key)?.end()
-    this.#led.delete(key)
+    for (const chores of [this.#led, this.#followed]) {
+      chores.get(key)?.end()
+      chores.delete(key)
+    }
     const partition = replicas.partition(name, index)
-    if (partition?.state?.leader !== -1) partition?.log.keepSegmentsFrom(Infinity)
+    if (partition === undefined) return
+    if (name === TRANSACTION_STATE || name === CANARY_TOPIC) return partition.log.keepSegmentsFrom(Infinity)
     const first = metadata.image.topics.get(name)
-    if (name === TRANSACTION_STATE || name === CANARY_TOPIC) return
-    if (partition?.isLeader !== true || first?.id !== partition.topicId) return
+    if (!partition.isLeader || first?.id !== partition.topicId) {
+      const keeping = this.#run(partition.log, (options) => new KeptRecords(partition, options))
+      return void this.#followed.set(key, keeping)
+    }
     let topic = first
-    const running = this.#run({
+    const running = this.#upload({
       leaderEpoch: partition.leaderEpoch,
       source: () => ({ log: partition.log, segments: partition.log.segments() }),
       topic() {
@@ -263,20 +270,18 @@ export class Backup {
       onDamage: (offset) => void replicas.repairs.suspect(partition, offset),
     })
     this.#led.set(key, { ...running, partition })
+    partition.holdsFollowerBack = () => this.#led.get(key)?.chore.holdsFollowerBack() === true
   }
 
-  #run(own: Omit<PartitionBackupOptions, keyof BackupOptions | 'signal' | 'totals'>): Running {
+  #upload(own: Omit<PartitionBackupOptions, keyof BackupOptions | 'signal' | 'totals'>): Running {
+    const shared = { files: this.#options.files, totals: this.#totals, tieredRate: this.#tieredRate }
+    return this.#run(own.source().log, (options) => new PartitionBackup({ ...options, ...shared, ...own }))
+  }
+
+  #run<C extends Chore>({ topic, partition }: PartitionLog, make: (options: ChoreOptions) => C): Running<C> {
     const ending = new AbortController()
-    const { topic, partition } = own.source().log
     const logger = this.#options.logger.child({ topic, partition })
-    const chore = new PartitionBackup({
-      ...this.#options,
-      ...own,
-      logger,
-      signal: ending.signal,
-      totals: this.#totals,
-      tieredRate: this.#tieredRate,
-    })
+    const chore = make({ ...this.#options, logger, signal: ending.signal })
     const end = (): void => {
       this.#ends.delete(end)
       this.#queue.remove(chore)
@@ -309,7 +314,7 @@ export class Backup {
     if (orphan === undefined || signal.aborted) return
     const source = { log, segments: remains() }
     const { topic, leaderEpoch } = orphan
-    const running = this.#run({
+    const running = this.#upload({
       leaderEpoch,
       source: () => source,
       topic: () => topic,

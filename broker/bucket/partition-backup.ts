@@ -10,6 +10,7 @@ import { Backlog } from './backlog.ts'
 import type { ByteRate } from '../../common/runtime/byte-rate.ts'
 import type { Chore, ChoreOptions } from './chore.ts'
 import { Claim, type Claimant } from './claim.ts'
+import { isLeftOut, keepDeleted } from './kept-records.ts'
 import { isWithoutBackup } from './left-out.ts'
 import { segmentKey } from './layout.ts'
 import { emptyAt, forkOf, withEpochs, withSegment, withStart } from './manifest-changes.ts'
@@ -43,8 +44,8 @@ import { forkByBytes } from './same-bytes.ts'
 
 /** A new claim compares the manifest with the objects. */
 const CLAIM_LASTS_MS = 24 * 3_600_000
-/** How long an upload may be overdue before the disk gives up the deleted records that wait for it. */
-const KEEP_DELETED_MS = 3_600_000
+/** How long a follower waits for the upload of deleted records that it lacks. */
+const HOLD_BACK_MS = 10_000
 /** The ids under which compaction knows the bucket's copies. It keeps the tombstones that they still need. */
 const [PRESENT_COPY, NEW_COPY] = [-10, -11]
 
@@ -67,6 +68,8 @@ export class PartitionBackup implements Chore {
   readonly #claimant: Claimant
   readonly #backlog = new Backlog()
   readonly #startedMs: number
+  /** When followers were held back, without a long pause in between. */
+  readonly #held = { firstMs: 0, lastMs: -Infinity }
   #claim: Claim | undefined
   #claimEndsMs = 0
   /** A copy of the compacted log that replaces all segments at once, when it is complete. */
@@ -91,7 +94,6 @@ export class PartitionBackup implements Chore {
     this.hurry(false)
     this.#startedMs = options.clock.monotonicMs()
     this.#keepDeleted()
-    options.signal.addEventListener('abort', () => options.source().log.keepSegmentsFrom(Infinity))
   }
 
   /** What this leader wrote last. It has only records of this leader's log. */
@@ -121,8 +123,7 @@ export class PartitionBackup implements Chore {
   }
 
   get #isLeftOut(): boolean {
-    const { topicConfig, hasTieredRecords } = this.#options.source().log
-    return !topicConfig.get('backup.enable') && !hasTieredRecords
+    return isLeftOut(this.#options.source().log)
   }
 
   get waitingSinceMs(): number {
@@ -151,17 +152,24 @@ export class PartitionBackup implements Chore {
     this.#lastLook = []
   }
 
-  /** Deleted records stay on the disk until the bucket has them, unless space is short or the upload is long overdue. */
+  /**
+   * A follower that begins at the log start never gets the deleted records, and may be the next leader. So they go up
+   * at once. Returns whether the follower should wait for that.
+   */
+  holdsFollowerBack(): boolean {
+    const { logStartOffset, firstSegmentOffset } = this.#options.source().log
+    if (this.#isLeftOut || Math.max(this.manifest?.endOffset ?? 0, firstSegmentOffset) >= logStartOffset)
+      return false
+    const nowMs = this.#options.clock.monotonicMs()
+    if (nowMs - this.#held.lastMs > HOLD_BACK_MS) this.#held.firstMs = nowMs
+    this.#held.lastMs = nowMs
+    this.#urgentEnd = Math.max(this.#urgentEnd, logStartOffset)
+    return nowMs - this.#held.firstMs < HOLD_BACK_MS
+  }
+
   #keepDeleted(): void {
-    const { source, clock, logger } = this.#options
-    const { log } = source()
-    const waitedMs =
-      clock.monotonicMs() - (this.manifest === undefined ? this.#startedMs : this.waitingSinceMs)
-    const keeps = !this.#isLeftOut && log.spareBytes > 0 && waitedMs < this.#intervalMs + KEEP_DELETED_MS
-    log.keepSegmentsFrom(keeps ? (this.manifest?.endOffset ?? 0) : Infinity)
-    log
-      .removeReleasedSegments()
-      .catch((error: unknown) => logger.debug({ error }, 'deleted segments stay for now'))
+    const sinceMs = this.manifest === undefined ? this.#startedMs : this.waitingSinceMs
+    keepDeleted(this.#options.source().log, this.manifest?.endOffset ?? 0, sinceMs, this.#options)
   }
 
   look(): boolean {
@@ -229,7 +237,7 @@ export class PartitionBackup implements Chore {
       isFinal ? undefined : this.manifest,
     )
     this.#claimEndsMs = clock.monotonicMs() + CLAIM_LASTS_MS
-    // Followers keep no deleted records, so a new leader may begin after the bucket's end.
+    // This replica may have given up deleted records as a follower.
     this.#noteGap(formerEnd, this.#claim.manifest.endOffset)
     return this.#claim
   }

@@ -93,6 +93,8 @@ export class Partition {
   readonly index: number
   readonly topicId: string
   topicConfig: TopicConfig
+  /** The backup says whether a follower that begins at the log start must wait for the upload of deleted records. */
+  holdsFollowerBack: (() => boolean) | undefined
   #log: PartitionLog
   readonly #options: PartitionOptions
   readonly #logger: Logger
@@ -566,6 +568,8 @@ export class Partition {
       throw notLeader(this, 'a follower has acknowledged records that this replica lacks, and takes over')
     const outside = request.wantsSealed ? readOutside(this.log, request) : undefined
     if (outside !== undefined) return outside
+    if (this.#skipsDeleted(request) && !this.isUnderMinIsr && this.holdsFollowerBack?.() === true)
+      throw new KafkaError('OFFSET_NOT_AVAILABLE', 'deleted records go to the bucket first')
     const divergingEpoch = this.#leadership?.forgottenAt(request) ?? this.#checkPosition(request)
     if (divergingEpoch === undefined && request.replica !== undefined && !request.wantsSealed)
       this.#recordFetch(request.replica, request)
@@ -574,6 +578,12 @@ export class Partition {
     if (request.offset < this.log.localStartOffset && divergingEpoch === undefined)
       return readTiered(this, request)
     return readLog(this.log, request, divergingEpoch, this.#state?.isr)
+  }
+
+  /** Such a follower lacks the records before the log start, or has some that can no longer be compared. */
+  #skipsDeleted({ replica, offset, wantsSealed }: PartitionFetch): boolean {
+    if (replica === undefined || wantsSealed || offset > this.log.logStartOffset) return false
+    return this.#state?.isr.includes(replica.id) === false
   }
 
   /**

@@ -57,7 +57,7 @@ export const BACKUPS_KINDS = {
   'bucket-missed': {
     severity: 'notice',
     cause:
-      'retention or a client deleted them while the backup was behind or just before a change of leader, or they are damaged on all disks.',
+      'retention or a client deleted them while the backup was behind, or they are damaged on all disks.',
     why: 'no restore brings them back.',
     fix: () => say(`to find the topics, see ${BUCKET_RUNBOOK}`),
   },

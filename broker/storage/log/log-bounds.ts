@@ -77,8 +77,9 @@ export class LogBounds {
       // differ from the others.
       return epochs.truncateEnd(writer.logEndOffset)
     }
+    const keepsDeleted = Math.max(this.keptFrom, segments.all[0]!.baseOffset) < offset
     // The disk does not know the producers at a tiered offset. So the replica begins again, with the same start.
-    if (offset <= this.#logStartOffset || offset < this.localStartOffset) {
+    if (offset < this.localStartOffset || (offset === this.#logStartOffset && !keepsDeleted)) {
       return this.restartAt(Math.min(offset, this.#logStartOffset))
     }
     const { baseOffset } = segments.active
@@ -303,11 +304,6 @@ export class LogBounds {
       await this.#options.checkpoint().catch(() => {})
     }
     return removed
-  }
-
-  /** Removes the segments before the log start offset that `keptFrom` no longer keeps. */
-  removeReleased(): void {
-    this.#removeSegmentsBelow(this.#logStartOffset)
   }
 
   #removeSegmentsBelow(wanted: number): number {

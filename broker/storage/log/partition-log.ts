@@ -843,7 +843,9 @@ export class PartitionLog {
   async removeReleasedSegments(): Promise<void> {
     const firstEnd = this.#segments.all[1]?.baseOffset ?? Infinity
     if (this.isUsable && firstEnd <= Math.min(this.logStartOffset, this.#bounds.keptFrom))
-      await this.#guard.exclusive(async () => this.#bounds.removeReleased())
+      await this.#guard.exclusive(() =>
+        this.#bounds.removeSegmentsBefore(this.logStartOffset, 'before the log start offset'),
+      )
   }
 
   /** The segments, oldest first. The last one is active. */

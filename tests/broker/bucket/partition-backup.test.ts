@@ -5,6 +5,7 @@ import { manifestsOf, purgeTopic } from '../../../broker/bucket/deletions.ts'
 import { encodeDocument } from '../../../broker/bucket/documents.ts'
 import { manifestKey, segmentKey } from '../../../broker/bucket/layout.ts'
 import { MAX_SET_ASIDE } from '../../../broker/bucket/grace.ts'
+import { KeptRecords } from '../../../broker/bucket/kept-records.ts'
 import { isTail } from '../../../broker/bucket/manifest-changes.ts'
 import { bytesOf, type Manifest, replaceManifest } from '../../../broker/bucket/manifest.ts'
 import { BucketError } from '../../../broker/bucket/object-store.ts'
@@ -70,6 +71,20 @@ class Replica extends CompactedLog {
       onDamage: (offset) => this.damages.push(offset),
     })
     return this
+  }
+
+  follow(leaderEpoch: number): KeptRecords {
+    return new KeptRecords(
+      { log: this.log, leaderEpoch },
+      {
+        config: this.config,
+        clusterId: CLUSTER_ID,
+        store: this.bucket,
+        clock: new BrokerClock(this.clock),
+        logger: silentLogger,
+        signal: new AbortController().signal,
+      },
+    )
   }
 
   async write(batches: number, value = 'v'): Promise<void> {
@@ -235,6 +250,72 @@ describe('records that are deleted before their upload', () => {
     expect(await bytesOnDisk(one)).toBe(0)
     await one.upload()
     expect([atPoint(), one.totals.missedRecords]).toEqual(['lacks 0,30', 30])
+  })
+
+  describe('on a follower', () => {
+    async function followed(leaderEpoch = 1) {
+      let [two, kept] = [undefined! as Replica, undefined! as KeptRecords]
+      const scene = await deleted(PLAIN, async (one) => {
+        two = await new Replica(PLAIN, one).open()
+        kept = two.follow(leaderEpoch)
+        await two.copy(one)
+        await two.log.removeSegmentsBefore(30, 'a test')
+      })
+      async function keeps(): Promise<boolean> {
+        two.clock.advance(INTERVAL_MS)
+        await kept.step()
+        kept.look()
+        await two.log.rollAt(-1)
+        return two.log.firstSegmentOffset < two.log.logStartOffset
+      }
+      expect(await keeps()).toBe(true)
+      return { ...scene, two, keeps }
+    }
+
+    test('stay until the bucket has them, and then cost no request', async () => {
+      const { one, two, keeps } = await followed()
+      await one.upload()
+      expect(await keeps()).toBe(false)
+      two.bucket.carry = () => Promise.reject(new Error('a request'))
+      await keeps()
+    })
+
+    test('stay while the manifest is that of a former leader', async () => {
+      const { one, keeps } = await followed(3)
+      await one.upload()
+      expect(await keeps()).toBe(true)
+    })
+
+    test('outlast a truncation to the log start', async () => {
+      const { two, atPoint, batches } = await followed()
+      await two.log.appendAsLeader(clientBatch(['not replicated']), 2)
+      await two.log.truncateTo(30)
+      await two.lead(3).upload()
+      expect([atPoint(), two.totals.missedRecords]).toEqual([batches, 0])
+    })
+
+    test('are given up if the disk is nearly full', async () => {
+      const { two, keeps } = await followed()
+      Object.defineProperty(two.log, 'spareBytes', { value: -1 })
+      expect(await keeps()).toBe(false)
+    })
+
+    test('are given up after an hour, until the uploads have caught up', async () => {
+      const { one, two, keeps } = await followed()
+      async function deleteMore(): Promise<void> {
+        await one.write(5)
+        await two.copy(one)
+        await two.log.removeSegmentsBefore(two.log.logEndOffset, 'a test')
+      }
+      two.clock.advance(3_600_000)
+      expect(await keeps()).toBe(false)
+      await deleteMore()
+      expect(await keeps()).toBe(false)
+      await one.upload()
+      await keeps()
+      await deleteMore()
+      expect(await keeps()).toBe(true)
+    })
   })
 
   test('cost no write of their own', async () => {
