@@ -10,6 +10,7 @@ export interface Meaning {
   readonly time?: { readonly kind: TimeKind; readonly unit: bigint }
   /** An application has invented the name, so another name may mean the same. */
   readonly isUnknown?: boolean
+  readonly isDecimal?: boolean
   /** The scale of a decimal that its serde returns as Base64. */
   readonly base64Scale?: number
 }
@@ -62,7 +63,8 @@ const TIMES = new Map([
 /** `scale` counts only for a decimal. */
 export function meaningOf(name: unknown, scale: unknown = '0'): Meaning | undefined {
   if (typeof name !== 'string') return undefined
-  if (name === 'decimal' || name === CONNECT_DECIMAL) return { text: `the scale ${String(scale)}` }
+  if (name === 'decimal' || name === CONNECT_DECIMAL)
+    return { text: `the scale ${String(scale)}`, isDecimal: true }
   return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}`, isUnknown: name !== 'string' }
 }
 

@@ -576,10 +576,65 @@ function formatOf(serde) {
   return Object.entries({ text, long, int, double }).find(([, one]) => one === serde)?.[0] ?? "unknown";
 }
 
+// streams/key-sample.ts
+var MAX_KEYS = 1e3;
+function columnsOfKey(key) {
+  return typeof key === "object" && key !== null ? Object.entries(key) : [["", key]];
+}
+function withColumns(key, change) {
+  if (typeof key !== "object" || key === null) return change(key, "");
+  const changed = Object.entries(key).flatMap(([column, value]) => {
+    const next = change(value, column);
+    return Object.is(next, value) ? [] : [[column, next]];
+  });
+  return changed.length === 0 ? key : { ...key, ...Object.fromEntries(changed) };
+}
+function widthOf(text2) {
+  return text2.length - (text2.match(/[\ud800-\udbff]/g)?.length ?? 0);
+}
+function withoutPadding(text2) {
+  let end = text2.length;
+  while (text2[end - 1] === " ") end -= 1;
+  return text2.slice(0, end);
+}
+function outlineOf(key) {
+  return columnsOfKey(key).map(([column, value]) => {
+    const text2 = typeof value === "object" ? "" : withoutPadding(String(value));
+    return `${column}\0${/^-?\d+\.\d+$/.test(text2) ? text2.replace(/\.0+$|(?<=[1-9])0+$/, "") : text2}`;
+  }).sort().join("\0");
+}
+var KeySample = class {
+  /** Undefined for a column that has had different widths. */
+  #widths = /* @__PURE__ */ new Map();
+  #byOutline = /* @__PURE__ */ new Map();
+  /** The width of a column whose values have all had the same, as those of a `char(n)` do. */
+  widthOf(column) {
+    return this.#widths.get(column);
+  }
+  measure(key) {
+    for (const [column, value] of columnsOfKey(key)) {
+      if (typeof value !== "string") continue;
+      if (!this.#widths.has(column)) this.#widths.set(column, widthOf(value));
+      else if (this.widthOf(column) !== widthOf(value)) this.#widths.set(column, void 0);
+    }
+  }
+  /** Measures the key, and keeps it for a while. */
+  add(key) {
+    this.measure(key);
+    if (this.#byOutline.size >= MAX_KEYS) this.#byOutline.clear();
+    this.#byOutline.set(outlineOf(key), key);
+  }
+  /** A kept key that the database may take as equal. */
+  like(key) {
+    return this.#byOutline.size === 0 ? void 0 : this.#byOutline.get(outlineOf(key));
+  }
+};
+
 // streams/key-numbers.ts
 var DECIMAL = /^(-?(?:0|[1-9]\d*))(?:\.(\d+))?$/;
 var KeyNumbers = class {
-  /** By column. Undefined before the first key. */
+  sample = new KeySample();
+  /** The forms that each column has had. A key of one column has the name ''. Undefined before the first key. */
   #forms;
   #topic;
   /** Options that serve two topics cannot tell whose key they decode. */
@@ -589,35 +644,40 @@ var KeyNumbers = class {
   get isKnown() {
     return this.#forms !== void 0;
   }
-  /** After a migration, a column has keys of two forms. Neither is then preferred. */
-  learn(forms) {
-    this.#forms ??= new Map(forms);
+  /** The decoded keys are of several tables, or have different columns. */
+  get isAmbiguous() {
+    return this.#forms?.size === 0;
+  }
+  learn(key, forms) {
+    this.sample.add(key);
+    this.#forms ??= new Map(forms.map(([column]) => [forms.length === 1 ? "" : column, /* @__PURE__ */ new Set()]));
     if (forms.length !== this.#forms.size) return this.#forms.clear();
-    for (const [place, [column, known]] of [...this.#forms].entries())
-      if (known !== forms[place][1]) this.#forms.set(column, void 0);
+    this.#forms.values().forEach((known, place) => known.add(forms[place][1]));
+  }
+  /** After a migration, a column has keys of two forms. Neither is then preferred. */
+  hasSeveralForms(column) {
+    return (this.#forms?.get(column)?.size ?? 0) > 1;
   }
   /** The key under which the table has an equal value. It is the same object if nothing changes. */
   convert(key) {
-    if (this.#forms === void 0 || key === null) return key;
-    if (this.#forms.size === 1) return inForm(key, this.#forms.values().next().value);
-    if (typeof key !== "object") return key;
-    const changed = Object.entries(key).flatMap(([column, value]) => {
-      const converted = inForm(value, this.#forms.get(column));
-      return Object.is(converted, value) ? [] : [[column, converted]];
-    });
-    return changed.length === 0 ? key : { ...key, ...Object.fromEntries(changed) };
+    return withColumns(
+      key,
+      (value, column) => this.hasSeveralForms(column) ? value : inForm(value, this.#forms?.get(column)?.values().next().value)
+    );
   }
 };
 function inForm(value, form) {
   const isNumber = typeof value === "number" || typeof value === "bigint";
   if (form === void 0 || (isNumber ? form === "number" : typeof value !== "string")) return value;
-  const [digits, whole2, fraction = ""] = DECIMAL.exec(String(value)) ?? [];
+  const [, whole2, written = ""] = DECIMAL.exec(String(value)) ?? [];
   if (whole2 === void 0) return value;
-  if (form === "any scale") return digits;
-  const scale = form === "number" ? 0 : form;
-  if (/[1-9]/.test(fraction.slice(scale))) return value;
-  if (form === "number") return Number.isSafeInteger(Number(whole2)) ? Number(whole2) : BigInt(whole2);
-  return scale === 0 ? whole2 : `${whole2}.${fraction.slice(0, scale).padEnd(scale, "0")}`;
+  const fraction = written.slice(0, written.split("").findLastIndex((digit) => digit !== "0") + 1);
+  const shortest = fraction === "" ? whole2 : `${whole2}.${fraction}`;
+  if (form === "shortest") return shortest;
+  if (form !== "number")
+    return fraction.length > form ? value : form === 0 ? whole2 : `${whole2}.${fraction.padEnd(form, "0")}`;
+  if (fraction === "") return Number.isSafeInteger(Number(whole2)) ? Number(whole2) : BigInt(whole2);
+  return String(Number(shortest)) === shortest ? Number(shortest) : value;
 }
 var keyNumbersAt = /* @__PURE__ */ new WeakMap();
 
@@ -671,7 +731,8 @@ var TIMES = new Map([
 ]);
 function meaningOf(name, scale = "0") {
   if (typeof name !== "string") return void 0;
-  if (name === "decimal" || name === CONNECT_DECIMAL) return { text: `the scale ${String(scale)}` };
+  if (name === "decimal" || name === CONNECT_DECIMAL)
+    return { text: `the scale ${String(scale)}`, isDecimal: true };
   return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}`, isUnknown: name !== "string" };
 }
 
@@ -723,21 +784,25 @@ function keyDecoder(serde, isSchemaless, numbers) {
     const members = hasColumns ? serde?.schemas?.membersOf?.(bytes2) : void 0;
     const key = hasColumns ? columnsOf(payload, schema, members) : plain(payload, schema);
     const columns = isFields(key) ? Object.entries(key) : [];
+    const decoded2 = columns.length === 1 ? columns[0][1] : key;
     if (hasColumns)
       numbers.learn(
+        decoded2,
         columns.map(([name, value]) => {
           const meaning = members?.find(([one]) => one === name)?.[1] ?? meaningOf(fieldOf(schema, name)?.name);
           return [name, numberFormOf(value, payload[name], meaning)];
         })
       );
-    return columns.length === 1 ? columns[0][1] : key;
+    return decoded2;
   };
 }
 function numberFormOf(value, written, meaning) {
   if (typeof value === "number" || typeof value === "bigint") return "number";
   if (typeof value !== "string") return void 0;
-  if (isFields(written) && "scale" in written) return "any scale";
-  return meaning?.text.startsWith("the scale ") ? value.split(".")[1]?.length ?? 0 : void 0;
+  const isVariable = isFields(written) && "scale" in written;
+  if (!isVariable && !meaning?.isDecimal) return void 0;
+  const fraction = value.split(".")[1] ?? "";
+  return isVariable && !fraction.endsWith("0") ? "shortest" : fraction.length;
 }
 var snapshotRows = /* @__PURE__ */ new WeakMap();
 function rowDecoder(serde, isSchemaless) {
@@ -3260,6 +3325,56 @@ function varint(value) {
   return value < 128 ? String.fromCharCode(value) : String.fromCharCode(value & 127 | 128) + varint(value >>> 7);
 }
 
+// streams/operators/near-misses.ts
+var import_node_util5 = __toESM(require_node_util(), 1);
+var NearMisses = class {
+  /** Has the widths of all foreign keys, and keeps those that found no row. */
+  foreignKeys = new KeySample();
+  #table;
+  #name;
+  constructor(table, name) {
+    this.#table = table;
+    this.#name = name;
+  }
+  /** `has` looks into the task's own rows. */
+  missed(context, foreignKey, has2) {
+    const { sample } = this.#table;
+    this.foreignKeys.add(foreignKey);
+    this.#compare(context, foreignKey, sample.like(foreignKey));
+    const padded = withColumns(foreignKey, (value, column) => {
+      if (typeof value !== "string") return value;
+      const text2 = withoutPadding(value);
+      return text2 + " ".repeat(Math.max(0, (sample.widthOf(column) ?? 0) - widthOf(text2)));
+    });
+    if (padded !== foreignKey && has2(padded)) this.#compare(context, foreignKey, padded);
+  }
+  rowArrived(context, key) {
+    this.#table.sample.add(key);
+    this.#compare(context, this.foreignKeys.like(key), key);
+  }
+  #compare(context, foreignKey, key) {
+    if (foreignKey === void 0 || key === void 0 || this.#table.isAmbiguous) return;
+    const wanted = new Map(columnsOfKey(foreignKey));
+    const fixes = columnsOfKey(key).filter(([column, value]) => !(0, import_node_util5.isDeepStrictEqual)(wanted.get(column), value)).map(([column, value]) => this.#fixOf(column, wanted.get(column), value));
+    if (fixes.length > 0 && !fixes.includes(void 0))
+      context.refuse(
+        `A join has found no row for the foreign key ${shown(foreignKey)}, but its table has the key ${shown(key)}. The database takes them as equal, so the results lack rows. ${[...new Set(fixes)].join(" ")} Then reset the application.`,
+        `equal keys ${this.#name}`
+      );
+  }
+  /** Undefined if the two values may also differ for the database. */
+  #fixOf(column, wanted, present) {
+    if (this.#table.hasSeveralForms(column))
+      return `The table's keys have several types or scales. Give a numeric key column a scale. ${refillAdvice()}`;
+    if (typeof wanted !== "string" || typeof present !== "string") return void 0;
+    if (withoutPadding(wanted) !== withoutPadding(present)) return void 0;
+    const padded = wanted.length > present.length ? this.foreignKeys : this.#table.sample;
+    if (padded.widthOf(column) === void 0) return void 0;
+    const padding = present.endsWith(" ") ? `.padEnd(${widthOf(present)})` : "";
+    return `Let the function by return ${column || "the text"} with .trimEnd()${padding}, because a char(n) is padded with spaces.`;
+  }
+};
+
 // streams/operators/subscriptions.ts
 var import_node_buffer4 = __toESM(require_node_buffer(), 1);
 var [LEAVE, JOIN] = [0, 2];
@@ -3420,6 +3535,7 @@ function sideOf(table, name) {
   table.sendFormer(true);
   table.sendAtOnce();
   const view = table.view();
+  const numbers = table.flow.key === capturedKey ? keyNumbersAt.get(table.flow.sources[0]) : void 0;
   return {
     view: {
       stores: view.stores,
@@ -3430,7 +3546,8 @@ function sideOf(table, name) {
     },
     keys: new Codec(name, table.flow.key),
     values: new Codec(name, table.flow.value),
-    numbers: table.flow.key === capturedKey ? keyNumbersAt.get(table.flow.sources[0]) : void 0
+    numbers,
+    nearMisses: numbers && new NearMisses(numbers, name)
   };
 }
 function subscribing(own, foreign, keyOf) {
@@ -3476,8 +3593,13 @@ function answering(own, foreign) {
     return (record) => {
       const { instruction, hash, key } = record.value;
       const found = record.key === null || instruction < JOIN ? NOT_FOUND : find(record.key);
-      if (record.key !== null && instruction >= JOIN && found.value === null) context.countUnmatched();
-      if (instruction >= JOIN) checkNumbers(context, foreign, record.key);
+      if (record.key !== null && instruction >= JOIN) {
+        foreign.nearMisses?.foreignKeys.measure(record.key);
+        if (found.value === null) {
+          context.countUnmatched();
+          checkMiss(context, foreign, record.key, find);
+        }
+      }
       compareKeys(context, own, foreign, own, record.key);
       const answer2 = { hash, value: foreign.values.packNullable(found.value) };
       context.forward(
@@ -3486,13 +3608,14 @@ function answering(own, foreign) {
     };
   };
 }
-function checkNumbers(context, { numbers }, key) {
+function checkMiss(context, { numbers, nearMisses }, key, find) {
   const converted = numbers?.convert(key) ?? key;
   if (!Object.is(converted, key))
     context.refuse(
       `A join has looked for the foreign key ${shown(key)} in a table that writes this number as ${shown(converted)}, so its results lack rows. Reset the application. It then converts such keys.`,
       "foreign keys"
     );
+  nearMisses?.missed(context, key, (other) => find(other).value !== null);
 }
 function compareKeys(context, own, foreign, from, key) {
   if (from.sampleKey !== void 0 || key === null) return;
@@ -3546,8 +3669,9 @@ function announcing(own, foreign, store) {
     let isChecked = false;
     function checkStored() {
       if (isChecked || !foreign.numbers?.isKnown) return;
-      for (const { key } of Iterator.from(rows.range("", UNFINISHED)).take(SAMPLE_ROWS2))
-        checkNumbers(context, foreign, store.keys.unpack(new FieldReader(store.name, key).nullable()));
+      const keys = Iterator.from(rows.range("", UNFINISHED)).take(SAMPLE_ROWS2).map(({ key }) => store.keys.unpack(new FieldReader(store.name, key).nullable())).toArray();
+      for (const key of keys) foreign.nearMisses?.foreignKeys.measure(key);
+      for (const key of keys) if (find(key).value === null) checkMiss(context, foreign, key, find);
       isChecked = true;
     }
     const [unfinished] = rows.range(UNFINISHED);
@@ -3556,6 +3680,7 @@ function announcing(own, foreign, store) {
     return (record) => {
       checkStored();
       compareKeys(context, own, foreign, foreign, record.key);
+      if (record.value.value !== null) foreign.nearMisses?.rowArrived(context, record.key);
       headers = record.headers;
       announce(
         store.keys.pack(record.key),
@@ -4398,15 +4523,15 @@ async function previewInputs(context, stop) {
     for (const { name } of preview ? topics : [])
       try {
         const signal = AbortSignal.any([stop, AbortSignal.timeout(TIMEOUT_MS)]);
-        const last = await lastRecordsOf(context, name, signal);
+        const records = await lastRecordsOf(context, name, signal);
+        const last = [...new Map(records.map((record) => [record.partition, record])).values()];
         await value.schemas?.prepare(
           last.map((record) => record.value),
           signal
         );
         if (last.length > 0) preview(last.sort((a, b) => b.timestamp - a.timestamp));
-        const newestKey = last[0]?.key;
-        if (newestKey)
-          await Promise.resolve(key.schemas?.prepare([newestKey], signal)).then(() => key.decode(newestKey)).catch(() => {
+        for (const bytes2 of records.flatMap((record) => record.key ?? []))
+          await Promise.resolve(key.schemas?.prepare([bytes2], signal)).then(() => key.decode(bytes2)).catch(() => {
           });
       } catch (error) {
         if (stop.aborted) return;
@@ -4422,7 +4547,8 @@ async function lastRecordsOf({ cluster, topics }, topic, signal) {
     timestamp: import_api3.LATEST
   }));
   const ends = (await (0, import_api3.listOffsets)(cluster, partitions, { signal })).flatMap((end) => end.error ? [] : end);
-  const last = /* @__PURE__ */ new Map();
+  const lastOffsets = /* @__PURE__ */ new Map();
+  const records = [];
   const consumer = new import_api3.Consumer(cluster, {
     readCommitted: false,
     fetchMaxWaitMs: 10,
@@ -4432,12 +4558,15 @@ async function lastRecordsOf({ cluster, topics }, topic, signal) {
   try {
     consumer.assign(ends);
     for (const end of ends) consumer.seek(end, Math.max(0, end.offset - LAST_OFFSETS));
-    while (ends.some((end) => consumer.lag(end) !== 0 && (last.get(end.partition)?.offset ?? -1) < end.offset)) {
+    while (ends.some((end) => consumer.lag(end) !== 0 && (lastOffsets.get(end.partition) ?? -1) < end.offset)) {
       signal.throwIfAborted();
       for (const record of await consumer.poll({ timeoutMs: 10, signal }))
-        if (record.value) last.set(record.partition, record);
+        if (record.value) {
+          records.push(record);
+          lastOffsets.set(record.partition, record.offset);
+        }
     }
-    return [...last.values()];
+    return records;
   } finally {
     await consumer.close();
   }
@@ -4621,7 +4750,7 @@ var import_node_tls = __toESM(require_node_tls(), 1);
 
 // common/runtime/text-file.ts
 var import_node_fs = __toESM(require_node_fs(), 1);
-var import_node_util5 = __toESM(require_node_util(), 1);
+var import_node_util6 = __toESM(require_node_util(), 1);
 
 // common/runtime/certificate-files.ts
 function stateOfFile(path5) {
@@ -4856,7 +4985,7 @@ function schemaUsesOf({ subtopologies, globalTables }, applicationId) {
 var import_api6 = require("./client.js");
 
 // streams/tasks/input.ts
-var import_node_util6 = __toESM(require_node_util(), 1);
+var import_node_util7 = __toESM(require_node_util(), 1);
 var MAX_WAITING_RECORDS = 1e3;
 var Input = class {
   topic;
@@ -4975,7 +5104,7 @@ function decoded(source, input, onFailure, partition) {
       record.timestamp = value === null ? Math.max(0, partition?.timeMs ?? input.timestamp) : source.timestamp(record);
     if (!Number.isSafeInteger(record.timestamp) || record.timestamp < 0)
       throw new RangeError(
-        `${(0, import_node_util6.inspect)(record.timestamp)} is not a whole number of milliseconds since the epoch.`
+        `${(0, import_node_util7.inspect)(record.timestamp)} is not a whole number of milliseconds since the epoch.`
       );
     if (partition !== void 0 && record.timestamp > partition.timeMs)
       partition.checkTime?.(record.timestamp, input);
@@ -9823,7 +9952,7 @@ function lockOf(file) {
 }
 
 // streams/tasks/bad-records.ts
-var import_node_util7 = __toESM(require_node_util(), 1);
+var import_node_util8 = __toESM(require_node_util(), 1);
 
 // client/dead-letter.ts
 var FACT_PREFIX = "__streams.errors.";
@@ -9859,7 +9988,7 @@ var BadRecords = class {
   constructor(onError, warn, lateTopic) {
     if (onError !== "stop" && onError !== "skip" && !(typeof onError?.deadLetter === "string" && onError.deadLetter))
       throw new RangeError(
-        `onError is ${(0, import_node_util7.inspect)(onError)}. It must be 'stop', 'skip' or { deadLetter: 'TOPIC' }.`
+        `onError is ${(0, import_node_util8.inspect)(onError)}. It must be 'stop', 'skip' or { deadLetter: 'TOPIC' }.`
       );
     this.#onError = onError;
     this.warn = warn;

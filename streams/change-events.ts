@@ -62,24 +62,28 @@ export function keyDecoder(
     const members = hasColumns ? serde?.schemas?.membersOf?.(bytes) : undefined
     const key = hasColumns ? columnsOf(payload, schema, members) : plain(payload, schema)
     const columns = isFields(key) ? Object.entries(key) : []
+    const decoded = columns.length === 1 ? columns[0]![1] : key
     if (hasColumns)
       numbers.learn(
+        decoded,
         columns.map(([name, value]) => {
           const meaning =
             members?.find(([one]) => one === name)?.[1] ?? meaningOf(fieldOf(schema, name)?.name)
           return [name, numberFormOf(value, payload[name], meaning)]
         }),
       )
-    return columns.length === 1 ? columns[0]![1] : key
+    return decoded
   }
 }
 
-/** Debezium's VariableScaleDecimal has its scale in each value. */
+/** Debezium's VariableScaleDecimal has its scale in each value. By default, a key has no trailing zeros. */
 function numberFormOf(value: unknown, written: unknown, meaning: Meaning | undefined): NumberForm {
   if (typeof value === 'number' || typeof value === 'bigint') return 'number'
   if (typeof value !== 'string') return undefined
-  if (isFields(written) && 'scale' in written) return 'any scale'
-  return meaning?.text.startsWith('the scale ') ? (value.split('.')[1]?.length ?? 0) : undefined
+  const isVariable = isFields(written) && 'scale' in written
+  if (!isVariable && !meaning?.isDecimal) return undefined
+  const fraction = value.split('.')[1] ?? ''
+  return isVariable && !fraction.endsWith('0') ? 'shortest' : fraction.length
 }
 
 /** The decoded rows that a snapshot has read, as opposed to those of changes. */

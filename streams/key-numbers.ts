@@ -1,13 +1,15 @@
 /** How a captured table writes the numbers in its keys. Keys are compared as bytes, but the database takes 1 and 1.00 for equal. */
+import { KeySample, withColumns } from './key-sample.ts'
 
-/** A decimal with this scale, a JavaScript number, a decimal whose rows each have their own scale, or no number at all. */
-export type NumberForm = number | 'number' | 'any scale' | undefined
+/** A decimal with this scale, a JavaScript number, a decimal without trailing zeros, or no number at all. */
+export type NumberForm = number | 'number' | 'shortest' | undefined
 
 const DECIMAL = /^(-?(?:0|[1-9]\d*))(?:\.(\d+))?$/
 
 export class KeyNumbers {
-  /** By column. Undefined before the first key. */
-  #forms: Map<string, NumberForm> | undefined
+  readonly sample = new KeySample()
+  /** The forms that each column has had. A key of one column has the name ''. Undefined before the first key. */
+  #forms: Map<string, Set<NumberForm>> | undefined
   #topic: string | undefined
 
   /** Options that serve two topics cannot tell whose key they decode. */
@@ -19,25 +21,29 @@ export class KeyNumbers {
     return this.#forms !== undefined
   }
 
-  /** After a migration, a column has keys of two forms. Neither is then preferred. */
-  learn(forms: readonly (readonly [column: string, NumberForm])[]): void {
-    this.#forms ??= new Map(forms)
+  /** The decoded keys are of several tables, or have different columns. */
+  get isAmbiguous(): boolean {
+    return this.#forms?.size === 0
+  }
+
+  learn(key: unknown, forms: readonly (readonly [column: string, NumberForm])[]): void {
+    this.sample.add(key)
+    this.#forms ??= new Map(forms.map(([column]) => [forms.length === 1 ? '' : column, new Set()]))
     if (forms.length !== this.#forms.size) return this.#forms.clear()
     // A column may get another name, but it keeps its place.
-    for (const [place, [column, known]] of [...this.#forms].entries())
-      if (known !== forms[place]![1]) this.#forms.set(column, undefined)
+    this.#forms.values().forEach((known, place) => known.add(forms[place]![1]))
+  }
+
+  /** After a migration, a column has keys of two forms. Neither is then preferred. */
+  hasSeveralForms(column: string): boolean {
+    return (this.#forms?.get(column)?.size ?? 0) > 1
   }
 
   /** The key under which the table has an equal value. It is the same object if nothing changes. */
   convert(key: unknown): unknown {
-    if (this.#forms === undefined || key === null) return key
-    if (this.#forms.size === 1) return inForm(key, this.#forms.values().next().value)
-    if (typeof key !== 'object') return key
-    const changed = Object.entries(key).flatMap(([column, value]) => {
-      const converted = inForm(value, this.#forms!.get(column))
-      return Object.is(converted, value) ? [] : [[column, converted] as const]
-    })
-    return changed.length === 0 ? key : { ...key, ...Object.fromEntries(changed) }
+    return withColumns(key, (value, column) =>
+      this.hasSeveralForms(column) ? value : inForm(value, this.#forms?.get(column)?.values().next().value),
+    )
   }
 }
 
@@ -45,13 +51,15 @@ export class KeyNumbers {
 function inForm(value: unknown, form: NumberForm): unknown {
   const isNumber = typeof value === 'number' || typeof value === 'bigint'
   if (form === undefined || (isNumber ? form === 'number' : typeof value !== 'string')) return value
-  const [digits, whole, fraction = ''] = DECIMAL.exec(String(value)) ?? []
+  const [, whole, written = ''] = DECIMAL.exec(String(value)) ?? []
   if (whole === undefined) return value
-  if (form === 'any scale') return digits
-  const scale = form === 'number' ? 0 : form
-  if (/[1-9]/.test(fraction.slice(scale))) return value
-  if (form === 'number') return Number.isSafeInteger(Number(whole)) ? Number(whole) : BigInt(whole)
-  return scale === 0 ? whole : `${whole}.${fraction.slice(0, scale).padEnd(scale, '0')}`
+  const fraction = written.slice(0, written.split('').findLastIndex((digit) => digit !== '0') + 1)
+  const shortest = fraction === '' ? whole : `${whole}.${fraction}`
+  if (form === 'shortest') return shortest
+  if (form !== 'number')
+    return fraction.length > form ? value : form === 0 ? whole : `${whole}.${fraction.padEnd(form, '0')}`
+  if (fraction === '') return Number.isSafeInteger(Number(whole)) ? Number(whole) : BigInt(whole)
+  return String(Number(shortest)) === shortest ? Number(shortest) : value
 }
 
 /** The numbers of the captured table behind each source of rows. */

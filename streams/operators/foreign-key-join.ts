@@ -22,6 +22,7 @@ import {
   withValue,
 } from './flow.ts'
 import type { Joiner, JoinKind } from './join-sides.ts'
+import { NearMisses } from './near-misses.ts'
 import {
   type Answer,
   answerSerde,
@@ -31,14 +32,15 @@ import {
   type Subscription,
   subscriptionSerde,
 } from './subscriptions.ts'
-import { type Change, NOT_FOUND, type Table, tableOf, type View } from './tables.ts'
+import { type Change, type Found, NOT_FOUND, type Table, tableOf, type View } from './tables.ts'
 
 interface Side {
   readonly view: View
   readonly keys: Codec
   readonly values: Codec
-  /** Only for a captured table. */
+  /** Only for a captured table, like the next. */
   readonly numbers: KeyNumbers | undefined
+  readonly nearMisses: NearMisses | undefined
   /** The first foreign key that this side has shown. */
   sampleKey?: unknown
   /** Warns as the step that has seen that key. */
@@ -48,7 +50,7 @@ interface Side {
 const PREFIX = 'KTABLE-FK-JOIN-SUBSCRIPTION'
 /** One call writes about so many bytes of answers. Each also counts for its overhead. */
 const [PORTION_BYTES, ANSWER_BYTES] = [1024 * 1024, 1024]
-/** So many stored subscriptions show how their foreign keys write numbers. */
+/** So many stored subscriptions show how their foreign keys are written. */
 const SAMPLE_ROWS = 100
 /** Begins the key of a row that says where the answers for a foreign key go on. No subscription begins so, and Java ignores the row. */
 const UNFINISHED = withLength(null)
@@ -165,6 +167,7 @@ function sideOf(table: Table, name: string): Side {
   table.sendFormer(true)
   table.sendAtOnce()
   const view = table.view()
+  const numbers = table.flow.key === capturedKey ? keyNumbersAt.get(table.flow.sources[0]!) : undefined
   return {
     view: {
       stores: view.stores,
@@ -175,7 +178,8 @@ function sideOf(table: Table, name: string): Side {
     },
     keys: new Codec(name, table.flow.key),
     values: new Codec(name, table.flow.value),
-    numbers: table.flow.key === capturedKey ? keyNumbersAt.get(table.flow.sources[0]!) : undefined,
+    numbers,
+    nearMisses: numbers && new NearMisses(numbers, name),
   }
 }
 
@@ -226,8 +230,13 @@ function answering(own: Side, foreign: Side): Operator {
     return (record) => {
       const { instruction, hash, key } = record.value as Subscription
       const found = record.key === null || instruction < JOIN ? NOT_FOUND : find(record.key)
-      if (record.key !== null && instruction >= JOIN && found.value === null) context.countUnmatched()
-      if (instruction >= JOIN) checkNumbers(context, foreign, record.key)
+      if (record.key !== null && instruction >= JOIN) {
+        foreign.nearMisses?.foreignKeys.measure(record.key)
+        if (found.value === null) {
+          context.countUnmatched()
+          checkMiss(context, foreign, record.key, find)
+        }
+      }
       compareKeys(context, own, foreign, own, record.key)
       const answer: Answer = { hash, value: foreign.values.packNullable(found.value) }
       context.forward(
@@ -238,13 +247,19 @@ function answering(own: Side, foreign: Side): Operator {
 }
 
 /** A process can convert a foreign key only once it has seen a key of the table. Releases up to 0.6 have converted none. */
-function checkNumbers(context: NodeContext, { numbers }: Side, key: unknown): void {
+function checkMiss(
+  context: NodeContext,
+  { numbers, nearMisses }: Side,
+  key: unknown,
+  find: (key: unknown) => Found,
+): void {
   const converted = numbers?.convert(key) ?? key
   if (!Object.is(converted, key))
     context.refuse(
       `A join has looked for the foreign key ${shown(key)} in a table that writes this number as ${shown(converted)}, so its results lack rows. Reset the application. It then converts such keys.`,
       'foreign keys',
     )
+  nearMisses?.missed(context, key, (other) => find(other).value !== null)
 }
 
 /** The string '7' never finds the row 7, nor the row whose key is the text of a JSON object. */
@@ -312,8 +327,12 @@ function announcing(own: Side, foreign: Side, store: Layout): Operator {
     let isChecked = false
     function checkStored(): void {
       if (isChecked || !foreign.numbers?.isKnown) return
-      for (const { key } of Iterator.from(rows.range('', UNFINISHED)).take(SAMPLE_ROWS))
-        checkNumbers(context, foreign, store.keys.unpack(new FieldReader(store.name, key).nullable()!))
+      const keys = Iterator.from(rows.range('', UNFINISHED))
+        .take(SAMPLE_ROWS)
+        .map(({ key }) => store.keys.unpack(new FieldReader(store.name, key).nullable()!))
+        .toArray()
+      for (const key of keys) foreign.nearMisses?.foreignKeys.measure(key)
+      for (const key of keys) if (find(key).value === null) checkMiss(context, foreign, key, find)
       isChecked = true
     }
 
@@ -323,6 +342,7 @@ function announcing(own: Side, foreign: Side, store: Layout): Operator {
     return (record) => {
       checkStored()
       compareKeys(context, own, foreign, foreign, record.key)
+      if ((record.value as Change).value !== null) foreign.nearMisses?.rowArrived(context, record.key)
       headers = record.headers
       announce(
         store.keys.pack(record.key),

@@ -16,17 +16,17 @@ export async function previewInputs(context: StreamsContext, stop: AbortSignal):
     for (const { name } of preview ? topics : [])
       try {
         const signal = AbortSignal.any([stop, AbortSignal.timeout(TIMEOUT_MS)])
-        const last = await lastRecordsOf(context, name, signal)
+        const records = await lastRecordsOf(context, name, signal)
+        const last = [...new Map(records.map((record) => [record.partition, record])).values()]
         await value.schemas?.prepare(
           last.map((record) => record.value),
           signal,
         )
         if (last.length > 0) preview!(last.sort((a, b) => b.timestamp - a.timestamp))
-        // The serde learns how the table writes numbers. A bad key is reported in its turn.
-        const newestKey = last[0]?.key
-        if (newestKey)
-          await Promise.resolve(key.schemas?.prepare([newestKey], signal))
-            .then(() => key.decode(newestKey))
+        // The serde learns how the table writes its keys. A bad key is reported in its turn.
+        for (const bytes of records.flatMap((record) => record.key ?? []))
+          await Promise.resolve(key.schemas?.prepare([bytes], signal))
+            .then(() => key.decode(bytes))
             .catch(() => {})
       } catch (error) {
         if (stop.aborted) return
@@ -43,7 +43,8 @@ async function lastRecordsOf({ cluster, topics }: StreamsContext, topic: string,
     timestamp: LATEST,
   }))
   const ends = (await listOffsets(cluster, partitions, { signal })).flatMap((end) => (end.error ? [] : end))
-  const last = new Map<number, ConsumedRecord & { value: Buffer }>()
+  const lastOffsets = new Map<number, number>()
+  const records: (ConsumedRecord & { value: Buffer })[] = []
   const consumer = new Consumer(cluster, {
     readCommitted: false,
     fetchMaxWaitMs: 10,
@@ -53,13 +54,16 @@ async function lastRecordsOf({ cluster, topics }: StreamsContext, topic: string,
     consumer.assign(ends)
     for (const end of ends) consumer.seek(end, Math.max(0, end.offset - LAST_OFFSETS))
     while (
-      ends.some((end) => consumer.lag(end) !== 0 && (last.get(end.partition)?.offset ?? -1) < end.offset)
+      ends.some((end) => consumer.lag(end) !== 0 && (lastOffsets.get(end.partition) ?? -1) < end.offset)
     ) {
       signal.throwIfAborted()
       for (const record of await consumer.poll({ timeoutMs: 10, signal }))
-        if (record.value) last.set(record.partition, record as ConsumedRecord & { value: Buffer })
+        if (record.value) {
+          records.push(record as ConsumedRecord & { value: Buffer })
+          lastOffsets.set(record.partition, record.offset)
+        }
     }
-    return [...last.values()]
+    return records
   } finally {
     await consumer.close()
   }

@@ -12,6 +12,7 @@ export interface Meaning {
     };
     /** An application has invented the name, so another name may mean the same. */
     readonly isUnknown?: boolean;
+    readonly isDecimal?: boolean;
     /** The scale of a decimal that its serde returns as Base64. */
     readonly base64Scale?: number;
 }

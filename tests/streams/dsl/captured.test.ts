@@ -1,5 +1,7 @@
+import { runInNewContext } from 'node:vm'
+
 import { uuidOf } from '../../../connect/connectors/unavailable-value.ts'
-import { avro, protobuf, SchemaRegistry } from '../../../schemas/api.ts'
+import { avro, jsonSchema, protobuf, SchemaRegistry } from '../../../schemas/api.ts'
 import { captured, json, StreamsBuilder, TestDriver, text } from '../../../streams/api.ts'
 import { drive } from './drive.ts'
 
@@ -115,7 +117,7 @@ test('a foreign key of another type than the keys of its table causes one warnin
   expect(driver.unmatched).toBe(2)
 })
 
-describe('a foreign key finds an equal number', () => {
+describe('a foreign key finds an equal key', () => {
   const keyOf = (columns: Record<string, readonly [type: object, value: unknown]>) => {
     const entries = Object.entries(columns)
     return JSON.stringify({
@@ -137,7 +139,13 @@ describe('a foreign key finds an equal number', () => {
     ['numeric(9,2)', { id: ONE }, ['1', '1.0', '1.00', '1.000', 1, 1n], ['1.001', '01', 'one']],
     ['a negative fraction', { id: [DECIMAL, 'zg=='] }, ['-0.5', -0.5], ['0.5']],
     ['bigint', { id: [INTEGER, 1] }, ['1', '1.00', 1], ['1.5']],
-    ['numeric', { id: [{ type: 'struct' }, { scale: 0, value: 'AQ==' }] }, ['1', 1], []],
+    ['numeric', { id: [{ type: 'struct' }, { scale: 0, value: 'AQ==' }] }, ['1', '1.00', 1], ['10']],
+    [
+      'numeric with a fraction',
+      { id: [{ type: 'struct' }, { scale: 1, value: 'Dw==' }] },
+      ['1.5', '1.50', 1.5],
+      ['1'],
+    ],
     ['text, which has no numbers', { id: [TEXT, '1.00'] }, ['1.00'], ['1', 1]],
     ['two columns', { n: ONE, s: [TEXT, '1.0'] }, [{ n: 1, s: '1.0' }], [{ n: 1, s: '1' }, 1]],
   ])('in %s', (_name, columns, equal, different) => {
@@ -163,6 +171,79 @@ describe('a foreign key finds an equal number', () => {
     for (const id of [ONE, [{ ...DECIMAL, parameters: { scale: '1' } }, 'FA=='] as const])
       driver.input('customers', { key: text }).pipe({}, { key: keyOf({ id }) })
     expect([finds(driver, '1.00'), finds(driver, '2.0')]).toEqual([true, true])
+  })
+
+  test('a numeric whose keys keep their zeros ends the conversion', () => {
+    const driver = drive(define)
+    for (const id of [
+      { scale: 0, value: 'Ag==' },
+      { scale: 2, value: 'ZA==' },
+    ])
+      driver.input('customers', { key: text }).pipe({}, { key: keyOf({ id: [{ type: 'struct' }, id] }) })
+    expect([finds(driver, '1.00'), finds(driver, '2')]).toEqual([true, true])
+  })
+
+  describe.each(['the rows', 'the foreign keys'])('if %s come first', (first) => {
+    type Key = Parameters<typeof keyOf>[0]
+    const texts = (...ids: string[]): Key[] => ids.map((id) => ({ id: [TEXT, id] }))
+    function join(keys: Key[], foreignKeys: unknown[]): unknown[] {
+      const driver = drive(define)
+      const steps = [
+        () => keys.forEach((one) => driver.input('customers', { key: text }).pipe({}, { key: keyOf(one) })),
+        () => foreignKeys.forEach((to, id) => driver.input('orders').pipe({ to }, { key: id })),
+      ]
+      for (const step of first === 'the rows' ? steps : steps.toReversed()) step()
+      return foreignKeys.filter((_, id) => driver.store('joined').get(id))
+    }
+
+    test.each<[string, Key[], string[]]>([
+      ['.trimEnd().padEnd(5)', texts('abcde', 'ab   '), ['abcde', 'ab']],
+      ['.trimEnd().padEnd(5)', texts('ab   '), ['ab ']],
+      ['.trimEnd()', texts('a', 'abc'), ['abc  ', 'a    ']],
+    ])('a padded char(n) stops the join, and %s helps', (fix, keys, foreignKeys) => {
+      expect(() => join(keys, foreignKeys)).toThrow(`the text with ${fix},`)
+      const fixed = foreignKeys.map((to) => runInNewContext(`to${fix}`, { to }) as string)
+      expect(join(keys, fixed)).toEqual(fixed)
+    })
+
+    test('so does a padded column among several', () => {
+      expect(() => join([{ n: [INTEGER, 1], s: [TEXT, 'a '] }], [{ s: 'a', n: 1 }])).toThrow('return s with')
+    })
+
+    test('a key whose type has changed stops the join', () => {
+      expect(() => join([{ id: [INTEGER, 2] }, { id: ONE }], [1])).toThrow(
+        /foreign key 1,.*'1.00'.*emptied=true/,
+      )
+    })
+
+    test.each<[string, Key[], string[], string[]]>([
+      ['char(n) on both sides', texts('ab ', 'abc'), ['ab ', 'x  '], ['ab ']],
+      ['a text key with a space', texts('x', 'ab ', 'ab'), ['ab', 'ab '], ['ab', 'ab ']],
+      ['a foreign key with a space', texts('ab', 'cd'), ['cd', 'ab '], ['cd']],
+      ['versions', texts('1.1', '1.2'), ['1.10', '1.2'], ['1.2']],
+    ])('%s goes on', (_name, keys, foreignKeys, found) => expect(join(keys, foreignKeys)).toEqual(found))
+  })
+
+  test('a padded key is noticed among more keys than a process remembers', () => {
+    const driver = drive(define)
+    for (let id = 0; id < 1100; id++) driver.input('customers').pipe({}, { key: String(id).padEnd(5) })
+    expect(() => finds(driver, '7')).toThrow('padEnd(5)')
+  })
+
+  test.each([
+    [{ type: 'string', 'connect.type': 'bytes' }, 'AJY='],
+    [{ type: 'number', 'connect.type': 'bytes' }, 1.5],
+  ])('with JSON Schema: %j', async (type, id) => {
+    const column = { ...type, title: DECIMAL.name, 'connect.parameters': DECIMAL.parameters }
+    const schema = { type: 'object', properties: { id: column } }
+    const [registry, builder] = [new SchemaRegistry({ urls: 'http://127.0.0.1:1' }), new StreamsBuilder()]
+    define(builder, { key: jsonSchema(registry) })
+    const driver = await TestDriver.open(builder.build(), {
+      topics: { customers: { key: jsonSchema(registry, { schema }) } },
+    })
+    driver.input('customers').pipe({}, { key: { id } })
+    expect(['1.5', '1.500', 1.5, '1'].map((to) => finds(driver, to))).toEqual([true, true, true, false])
+    driver.close()
   })
 
   test('with Avro', async () => {

@@ -96,6 +96,31 @@ test('foreign keys that came before the first key of their table stop the applic
   await waitUntil(() => joined.get(1) === true, 'the order has its rate')
 })
 
+test('a padded key stops a join, also at its next start, and the advice helps', async () => {
+  const [orders, shops] = [await scene.topic('orders', 2, WHOLE), await scene.topic('shops', 3, WHOLE)]
+  const topology = (fix = (code: string) => code) =>
+    built((b) =>
+      b
+        .table(orders, captured({ store: 'orders' }))
+        .join(b.table(shops, captured({ store: 'shops' })), () => true, {
+          by: (order) => fix(order['shop'] as string),
+          store: 'joined',
+        }),
+    )
+  const shop = (id: string) => ({ ...change(1, {}), key: JSON.stringify({ schema: {}, payload: { id } }) })
+  await scene.write(shops, ['ab   ', 'abcde'].map(shop))
+  await scene.write(orders, [change(1, { shop: 'ab' })])
+  expect(await scene.failureOf({}, topology())).toContain('.trimEnd().padEnd(5)')
+  await scene.follow(await scene.failureOf({}, topology()))
+  const joined = (
+    await scene.start(
+      {},
+      topology((code) => code.trimEnd().padEnd(5)),
+    )
+  ).store('joined')
+  await waitUntil(() => joined.get(1) === true, 'the order has its shop')
+})
+
 test('a row that lacks a value stops the application, and its advice needs no reset', async () => {
   const topic = await scene.topic('in', 1, WHOLE)
   await scene.write(topic, [change(1, { text: '__debezium_unavailable_value' })])
