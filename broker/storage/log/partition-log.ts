@@ -2,20 +2,17 @@
  * The log of one partition: its segments, leader epochs and producer state. This class owns them and orders all
  * changes:
  *
- *   append   checks and stamps at once, then waits for the end of the turn of the event loop (log-writer.ts)
+ *   append   checks and stamps at once (log-appends.ts), then waits for the end of the turn of the event loop (log-writer.ts)
  *   logEndOffset  moves with the write, so readers see only what is in the file
  *   flush (log-flusher.ts), truncation and removal (log-bounds.ts)  one at a time in a queue, since they wait for the
  *            disk
  */
 import type { TopicConfig } from '../../config/topic-config.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
-import { type BatchView, stampBatch } from '../../../common/protocol/record-batch.ts'
-import { isSealed } from '../../../common/protocol/sealed-batch.ts'
-import { AppendPreparation } from './append-preparation.ts'
-import { checkCopied, checkReplicated } from './append-rules.ts'
 import { Backfill } from './backfill.ts'
 import { keepTail } from './kept-tail.ts'
 import type { EpochEnd, EpochStart, LeaderEpochs } from './leader-epochs.ts'
+import { LogAppends } from './log-appends.ts'
 import { LogBounds } from './log-bounds.ts'
 import { LogCopies } from './log-copies.ts'
 import { mustBeIntact, readChecked, readOrLeaveChecked } from './checked-reads.ts'
@@ -136,21 +133,6 @@ export interface AppendOutcome extends Outcome<AppendInfo> {
   syncing?(info: AppendInfo): void
 }
 
-/** The result for a batch that was appended now, so not for a duplicate. */
-export function appendInfo(
-  batch: BatchView,
-  offsets: Pick<AppendInfo, 'baseOffset' | 'lastOffset' | 'logStartOffset'>,
-): AppendInfo {
-  return {
-    baseOffset: offsets.baseOffset,
-    lastOffset: offsets.lastOffset,
-    logAppendTimeMs: batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : -1,
-    logStartOffset: offsets.logStartOffset,
-    duplicate: false,
-    sizeBytes: batch.sizeBytes,
-  }
-}
-
 export class PartitionLog {
   readonly topic: string
   readonly partition: number
@@ -182,7 +164,7 @@ export class PartitionLog {
   readonly #flusher: LogFlusher
   readonly #bounds: LogBounds
   readonly #guard: LogGuard
-  readonly #preparation = new AppendPreparation()
+  readonly #appends: LogAppends
   /** The log was opened without its `tiered-start-checkpoint`, so its start may be too low. */
   readonly hasLostStart: boolean
   #topicConfig: TopicConfig
@@ -277,6 +259,7 @@ export class PartitionLog {
     }
     this.#bounds = new LogBounds(bounds, begun.startOffset)
     const all = Object.assign(bounds, { guard: this.#guard, bounds: this.#bounds })
+    this.#appends = new LogAppends(this, all)
     this.backfill = new Backfill(this, all)
     this.removedFiles = new RemovedFiles(this, all)
   }
@@ -385,29 +368,10 @@ export class PartitionLog {
     this.#limits = segmentLimits(topicConfig)
   }
 
-  // Appending
+  // Appending: see LogAppends
 
-  /**
-   * Appends a batch as the leader. Writes its offsets and the leader epoch into the batch itself. `outcome` resolves
-   * when the batch is in the file.
-   *
-   * If an idempotent producer sends a batch again, returns the offsets of the first time. Rejects with the errors of
-   * AppendPreparation and ProducerState, or with KAFKA_STORAGE_ERROR.
-   */
   beginAppend(records: Buffer, leaderEpoch: number, append: ProducerAppend, outcome: AppendOutcome): void {
-    try {
-      this.#guard.mustBeUsable()
-      const { origin = 'client' } = append
-      const nowMs = this.#options.clock.now()
-      const after = origin === 'coordinator' ? undefined : this.sealing.prepare()
-      const toAppend = { records, origin, config: this.#topicConfig, nowMs, after, sender: append.sender }
-      const staging = this.#preparation.run(toAppend, (batch) =>
-        this.#stage(batch, leaderEpoch, append, nowMs, outcome),
-      )
-      if (staging instanceof Promise) staging.catch((error: unknown) => outcome.reject(error))
-    } catch (error) {
-      outcome.reject(error)
-    }
+    this.#appends.beginAppend(records, leaderEpoch, append, outcome)
   }
 
   /** Like `beginAppend`, with a promise. */
@@ -415,120 +379,17 @@ export class PartitionLog {
     return promised((outcome) => this.beginAppend(records, leaderEpoch, append, outcome))
   }
 
-  /** If this throws, `outcome` is not called. */
-  #stage(
-    batch: BatchView,
-    leaderEpoch: number,
-    append: ProducerAppend,
-    nowMs: number,
-    outcome: AppendOutcome,
-  ): void {
-    this.#guard.mustBeUsable()
-    const { logStartOffset } = this
-    const repeated = batch.producerId < 0 ? undefined : this.#writer.producers.check(batch, append)
-    if (repeated !== undefined) {
-      const { firstOffset, lastOffset, timestamp } = repeated
-      const first = appendInfo(batch, { baseOffset: firstOffset, lastOffset, logStartOffset })
-      const info = { ...first, logAppendTimeMs: timestamp, duplicate: true }
-      this.producers.changed()
-      return this.#writer.stage([], nowMs, this.#whenWritten(batch, info, outcome))
-    }
-    if (append.expectedEnd !== undefined) this.#mustEndAt(append.expectedEnd.offset)
-    if (append.origin === 'coordinator') this.#options.health.mustHaveSpace()
-    else this.#options.health.mustHaveRoom()
-    const usesAppendTime = this.#topicConfig.get('message.timestamp.type') === 'LogAppendTime'
-    if (usesAppendTime) batch.stampAppendTime(this.#options.clock.now())
-    const baseOffset = this.#writer.nextOffset
-    stampBatch(batch.buffer, batch.position, baseOffset, leaderEpoch)
-    const info = appendInfo(batch, { baseOffset, lastOffset: batch.lastOffset, logStartOffset })
-    const stored = append.origin === 'coordinator' ? batch : this.sealing.seal(batch)
-    this.#writer.stage([stored], nowMs, this.#whenWritten(stored, info, outcome))
-    if (stored.producerId >= 0) this.producers.changed()
-    if (append.endsTurn === true) this.#writer.write()
+  appendAsFollower(records: Buffer, writtenMs?: number): Promise<void> {
+    return this.#appends.appendAsFollower(records, writtenMs)
   }
 
-  #mustEndAt(offset: number | undefined): void {
-    if (offset === this.#writer.nextOffset) return
-    throw new KafkaError(
-      'OFFSET_OUT_OF_RANGE',
-      `${this.topic}-${this.partition} ends at offset ${this.#writer.nextOffset}, the request expects ${offset ?? 'no offset'}`,
-    )
-  }
-
-  #whenWritten(batch: BatchView, info: AppendInfo, outcome: AppendOutcome): Outcome<void> {
-    const reject = (error: unknown): void => outcome.reject(error)
-    const resolve = (): void => {
-      const flushed = this.#flusher.flushIfDue(this.#topicConfig)
-      if (flushed === undefined) outcome.resolve(info)
-      else flushed.then(() => outcome.resolve(info), reject)
-      // Without followers, the high watermark has passed the batch by now.
-      const isAwaited = this.#highWatermark <= info.lastOffset && info.lastOffset + 1 === this.logEndOffset
-      if (isAwaited && !info.duplicate && !this.#guard.isClosed) this.#options.recent.keep(this, batch)
-      if (flushed !== undefined) outcome.syncing?.(info)
-    }
-    return { resolve, reject }
-  }
-
-  /**
-   * Appends what the leader has sent, with its offsets and epochs. Ignores an incomplete batch at the end. An empty
-   * log begins with the first batch, even if that begins before the log start offset: the leader's log may begin
-   * inside that batch.
-   *
-   * `writtenMs` is the source's `writtenMsAt`. Rejects with CORRUPT_MESSAGE if a batch is damaged or begins before the end of this log.
-   */
-  async appendAsFollower(records: Buffer, writtenMs?: number): Promise<void> {
-    this.#guard.mustBeUsable()
-    this.#options.health.mustHaveSpace()
-    const { nextOffset } = this.#writer
-    const isEmpty = this.logStartOffset === nextOffset
-    const batches = checkReplicated(records, isEmpty ? 0 : nextOffset)
-    const [first] = batches
-    if (first === undefined) return
-    if (batches.some(isSealed)) await this.sealing.keepKeysOf(batches.filter(isSealed))
-    if (first.baseOffset < nextOffset) await this.truncateFullyAndStartAt(first.baseOffset)
-    await this.#appendWithOffsets(batches)
-    if (writtenMs !== undefined) this.#guard.run(() => this.#segments.backdate(first.baseOffset, writtenMs))
+  appendCopied(records: Buffer, leaderEpoch: number, state: string, end?: number): Promise<AppendInfo> {
+    return this.#appends.appendCopied(records, leaderEpoch, state, end)
   }
 
   /** When the newest record of the segment with this offset arrived. */
   writtenMsAt(offset: number): number {
     return this.#guard.run(() => segmentFor(this.#segments.all, offset).writtenMs)
-  }
-
-  /**
-   * Appends batches of another cluster as the leader. They keep their offsets, and get `leaderEpoch`. The topic must have
-   * this `mirror.state`, and the log must end at `end`. After a failure, the log may have the first of the batches.
-   */
-  async appendCopied(records: Buffer, leaderEpoch: number, state: string, end?: number): Promise<AppendInfo> {
-    if (records.length > 0) await this.sealing.prepare()
-    this.#guard.mustBeUsable()
-    if (this.#topicConfig.get('mirror.state') !== state)
-      throw new KafkaError('FENCED_STATE_EPOCH', `the mirror.state of ${this.topic} is not ${state}`)
-    if (end !== undefined || records.length > 0) this.#mustEndAt(end)
-    const baseOffset = this.#writer.nextOffset
-    const batches = checkCopied(records, baseOffset)
-    if (batches.some(({ isControl }) => !isControl)) this.#options.health.mustHaveRoom()
-    for (const batch of batches) stampBatch(batch.buffer, batch.position, batch.baseOffset, leaderEpoch)
-    await this.#appendWithOffsets(
-      batches.map((batch) => (batch.isControl || batch.recordCount === 0 ? batch : this.sealing.seal(batch))),
-    )
-    return {
-      baseOffset,
-      lastOffset: batches.at(-1)?.lastOffset ?? baseOffset - 1,
-      logAppendTimeMs: -1,
-      logStartOffset: this.logStartOffset,
-      duplicate: false,
-      sizeBytes: records.length,
-      recordCount: batches.reduce((sum, batch) => sum + (batch.isControl ? 0 : batch.recordCount), 0),
-    }
-  }
-
-  async #appendWithOffsets(batches: readonly BatchView[]): Promise<void> {
-    this.#options.recent.forget(this)
-    await promised<void>((written) => this.#writer.stage(batches, this.#options.clock.now(), written))
-    this.producers.changed()
-    const flushed = this.#flusher.flushIfDue(this.#topicConfig)
-    if (flushed !== undefined) await flushed
   }
 
   async writeDataKeys(text: string): Promise<void> {
