@@ -599,7 +599,7 @@ function withoutPadding(text2) {
 }
 function outlineOf(key) {
   return columnsOfKey(key).map(([column, value]) => {
-    const text2 = typeof value === "object" ? "" : withoutPadding(String(value));
+    const text2 = typeof value === "object" ? "" : withoutPadding(`${value}`);
     return `${column}\0${/^-?\d+\.\d+$/.test(text2) ? text2.replace(/\.0+$|(?<=[1-9])0+$/, "") : text2}`;
   }).sort().join("\0");
 }

@@ -32,7 +32,7 @@ export function withoutPadding(text: string): string {
 function outlineOf(key: unknown): string {
   return columnsOfKey(key)
     .map(([column, value]) => {
-      const text = typeof value === 'object' ? '' : withoutPadding(String(value as string | number))
+      const text = typeof value === 'object' ? '' : withoutPadding(`${value as string | number}`)
       return `${column}\0${/^-?\d+\.\d+$/.test(text) ? text.replace(/\.0+$|(?<=[1-9])0+$/, '') : text}`
     })
     .sort()
