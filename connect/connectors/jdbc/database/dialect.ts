@@ -94,8 +94,8 @@ export interface Session {
   alterStatement(table: string, change: ColumnChange): Promise<string>
   /** How far the server's own zone is ahead of UTC now, in seconds. */
   zoneSeconds(): Promise<number>
-  /** Changes when the table is truncated, replaced or rewritten. `table` is quoted. Undefined if the user may not see it. */
-  storageOf(table: string, path: readonly string[]): Promise<string | undefined>
+  /** An id for the table or for each partition, which changes when that is truncated, replaced or rewritten. `table` is quoted. A view has none. */
+  storageOf(table: string, path: readonly string[]): Promise<string[]>
   /** Whether the rows are written on another server. */
   isReplica(): Promise<boolean>
   /** Those of other sessions. Undefined if the user may not see them. */
@@ -126,6 +126,8 @@ export interface Dialect {
   fold(name: string): string
   /** For defaults of columns, which cannot be parameters. */
   literal(value: string | Buffer): string
+  /** The SQL of a number of 32 bits that depends on all these values, of any type. */
+  checksum(values: readonly string[]): string
   /** Counts from 1. */
   placeholder(position: number): string
   /** The end of an INSERT that makes it an upsert. The names are quoted. */

@@ -103,6 +103,8 @@ const HIGHEST = '18446744073709551615'
 const [DUPLICATE, OUT_OF_RANGE] = [1062, 1690]
 const INNODB_TABLES = `SELECT table_name FROM information_schema.tables
   WHERE table_schema = 'information_schema' AND table_name IN ('INNODB_TABLES', 'INNODB_SYS_TABLES')`
+/** For another engine, or a user without the right PROCESS. */
+const CREATED = `SELECT UNIX_TIMESTAMP(create_time) FROM information_schema.tables ${OF_TABLE} AND table_type <> 'VIEW' AND create_time IS NOT NULL`
 const RUNNING_WRITES = `SELECT id FROM information_schema.processlist
   WHERE command IN ('Query', 'Execute', 'Bulk_execute') AND id <> CONNECTION_ID() AND LOWER(info) NOT REGEXP '^[[:space:]]*(select|show)'`
 const LOOK_ATTEMPTS = 50
@@ -244,13 +246,15 @@ function sessionOf(connection: Connection): Session {
       Number((await query('SELECT TIMESTAMPDIFF(SECOND, UTC_TIMESTAMP(), NOW())'))[0]![0]),
     async storageOf(_table, path) {
       innodbTables ??= (await query(INNODB_TABLES))[0]?.[0]
-      if (!innodbTables) return undefined
       // A partition's name continues with #.
-      const sql = `SELECT SUM(table_id) FROM information_schema.${innodbTables} WHERE SUBSTRING_INDEX(name, '#', 1) = ?`
-      const rows = await query(sql, [path.join('/')]).catch((error: unknown) => {
-        if (dialect.failureOf(error) !== 'right') throw error
-      })
-      return rows?.[0]![0] ?? undefined
+      const sql = `SELECT table_id FROM information_schema.${innodbTables} WHERE SUBSTRING_INDEX(name, '#', 1) = ? ORDER BY 1`
+      const ids = !innodbTables
+        ? []
+        : await query(sql, [path.join('/')]).catch((error: unknown) => {
+            if (dialect.failureOf(error) !== 'right') throw error
+            return []
+          })
+      return (ids.length > 0 ? ids : await query(CREATED, path)).map(([id]) => id!)
     },
     // The state of replication needs another right, and a writable server may replicate too.
     isReplica: async () =>
@@ -340,6 +344,9 @@ export const dialect: Dialect = {
   // MariaDB parses a default twice, and loses the quoting of _utf8mb4 X'..' on the way.
   literal: (value) =>
     `(CONVERT(X'${Buffer.from(value).toString('hex')}' USING ${typeof value === 'string' ? 'utf8mb4' : 'binary'}))`,
+  // Texts with different collations cannot be joined.
+  checksum: (values) =>
+    `CRC32(CONCAT_WS(',', ${values.map((value) => `COALESCE(CRC32(CAST(${value} AS BINARY)), -1)`).join()}))`,
   placeholder: () => '?',
   onConflict(keys, others) {
     const isOther = keys

@@ -95,9 +95,9 @@ const KEYS_AND_TRIGGER = `SELECT (SELECT coalesce(json_agg(ARRAY(SELECT attname 
     (SELECT min(tgname::text) FROM pg_trigger WHERE tgrelid = c.oid AND tgtype & 3 = 3 AND tgtype & 20 > 0 AND tgenabled IN ('O', 'A'))
   FROM pg_class c WHERE c.oid = to_regclass($1) AND relkind IN ('r', 'p')`
 
+const STORAGE = `SELECT node FROM (SELECT $1::regclass AS relid UNION SELECT relid FROM pg_partition_tree($1::regclass)) parts,
+  pg_relation_filenode(relid) node WHERE node IS NOT NULL ORDER BY 1`
 /** The session has db.timezone. Other sessions have the value that RESET would give. */
-const STORAGE = `SELECT sum(pg_relation_filenode(relid)::int8)::text
-  FROM (SELECT $1::regclass AS relid UNION SELECT relid FROM pg_partition_tree($1::regclass)) parts`
 const ZONE = `SELECT extract(epoch FROM (now() AT TIME ZONE reset_val) - (now() AT TIME ZONE 'UTC')) FROM pg_settings WHERE name = 'TimeZone'`
 
 /**
@@ -187,7 +187,7 @@ function sessionOf(client: Client): Session {
       return `ALTER TABLE ${table} ALTER ${name} ${type ? `TYPE ${type} USING ${name}::${type}` : 'DROP NOT NULL'}`
     },
     zoneSeconds: async () => Number((await query(ZONE))[0]![0]),
-    storageOf: async (table) => (await query(STORAGE, [table]))[0]![0] ?? undefined,
+    storageOf: async (table) => (await query(STORAGE, [table])).map(([id]) => id!),
     isReplica: async () => (await query('SELECT pg_is_in_recovery()'))[0]![0] === 't',
     async openTransactions() {
       return (await query(TRANSACTIONS)).map(([id, pid, isWriting, start]) => ({
@@ -269,6 +269,7 @@ export const dialect: Dialect = {
   quote: escapeIdentifier,
   fold: (name) => name.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase()),
   literal: (value) => escapeLiteral(typeof value === 'string' ? value : `\\x${value.toString('hex')}`),
+  checksum: (values) => `hashtext(ROW(${values.join()})::text)`,
   placeholder: (position) => `$${position}`,
   onConflict(keys, others) {
     const changes = others.map((name) => `${name} = EXCLUDED.${name}`).join()

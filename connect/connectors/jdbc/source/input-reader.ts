@@ -10,22 +10,14 @@ import type { Column, OpenTransaction, Row } from '../database/dialect.ts'
 import { millisOf } from '../database/time-zone.ts'
 import { offsetText, serverSeconds, sessionZone } from '../server-zone.ts'
 import { type RowFormat, rowFormat } from './fields.ts'
-import { type FirstRow, firstRowOf, hasNewIds } from './first-row.ts'
 import { Horizon } from './horizon.ts'
 import type { Input } from './inputs.ts'
-import { type Place, RowOrder } from './row-order.ts'
+import { Ledger, NOWHERE } from './ledger.ts'
+import { type Finding, Recount, tallyOf } from './recount.ts'
+import { RowOrder } from './row-order.ts'
 import { queryOf, type SETTINGS } from './settings.ts'
 
-/** Bounds the cost of a recount, as after the first load of a large table. */
-const MAX_RECOUNTED_ROWS = 1_000_000
-
 const CACHED_SEQUENCE = `SELECT name FROM pg_get_serial_sequence($1, $2) name JOIN pg_sequence ON seqrelid = name::regclass WHERE seqcache > 1`
-
-/** A place, and how many rows the reader had read there. */
-interface Checkpoint {
-  readonly place: Place
-  readonly rowsRead: number
-}
 
 export class InputReader {
   readonly #database: Database
@@ -37,12 +29,12 @@ export class InputReader {
   #format!: RowFormat
   #order!: RowOrder
   #mark: bigint | undefined
-  #place: Place | undefined
-  #firstRow: Flat | undefined
+  #storage: string[] = []
+  #ledger: Ledger | undefined
+  #recount!: Recount
+  /** The last one that the task has got or given. */
+  #offset: Flat | undefined
   #hasUtcTimes = false
-  #rowsRead = 0
-  /** Where the last two periods with rows began, and where the last one ended. */
-  #checkpoints: Checkpoint[] = []
   #hasUnreachableRows = false
 
   constructor(database: Database, input: Input, context: SourceContext<typeof SETTINGS>) {
@@ -57,39 +49,46 @@ export class InputReader {
     const { mode, 'db.timezone': zone } = this.#context.settings
     await this.#describe()
     if (mode === 'incrementing') {
+      // So the mark is never of an older storage.
+      this.#storage = await this.#readStorage()
       const highest = await this.#select(`MAX(${this.#order.idSql}) FROM ${this.#input.from}`)
       this.#mark = highest === null ? undefined : BigInt(highest)
     } else if (mode !== 'bulk') this.#mark = zone.instantOf((await this.#select('CURRENT_TIMESTAMP(6)'))!)
   }
 
-  async *read(open: readonly OpenTransaction[]): AsyncGenerator<SourceItem[], 'done' | 'more' | 'blocked'> {
+  /** `isCheckDue` asks it to look for the rows that the polls do not find. */
+  async *read(
+    open: readonly OpenTransaction[],
+    isCheckDue: boolean,
+  ): AsyncGenerator<SourceItem[], 'done' | 'more' | 'blocked'> {
     const { settings } = this.#context
-    const select = this.#selectSql
     if (settings.mode === 'bulk') {
-      for await (const rows of this.#stream(queryOf(settings) ?? select)) yield this.#recordsOf(rows)
+      for await (const rows of this.#stream(queryOf(settings) ?? this.#selectSql()))
+        yield this.#recordsOf(rows)
       return 'done'
     }
-    if (this.#place === undefined) yield* this.#start()
-    if (settings.mode === 'incrementing') yield* this.#followNewIds()
+    if (this.#ledger?.signature !== this.#order.signature) yield* this.#start()
+    if (this.#recount.isReplacedBy(this.#storage)) this.#moveBack()
+    yield* this.#send(this.#recount.follow(this.#storage))
+    if (isCheckDue) {
+      const hasSent = yield* this.#send(this.#recount.some())
+      if (hasSent) this.#moveBack()
+    }
+    yield* this.#storeLedger()
     const horizon = this.#horizon.advance(this.#mark, open)
+    const before = this.#ledger!.place
+    if (horizon !== undefined) {
+      const select = this.#selectSql(this.#keySql, this.#contentSql)
+      const rest = this.#order.between(before, horizon + (await this.#clockLag()))
+      yield* this.#withPositions(this.#stream(`${select} ${rest}`))
+    }
+    if (isCheckDue) await this.#checkUnreachableRows()
     if (horizon === undefined) return this.#mark === undefined ? 'done' : 'blocked'
-    const before = this.#place!
-    if (this.#checkpoints.length === 0) this.#checkpoints = [{ place: before, rowsRead: 0 }]
-    yield* this.#withPositions(
-      this.#stream(`${select} ${this.#order.between(before, horizon + (await this.#clockLag()))}`),
-    )
     // The suffix may be a LIMIT.
-    return this.#place !== before && settings['query.suffix'] !== '' ? 'more' : 'done'
+    return this.#ledger!.place !== before && settings['query.suffix'] !== '' ? 'more' : 'done'
   }
 
-  /** Sends or names the rows that the polls do not find. Call it between polls. */
-  async *checkMissedRows(): AsyncGenerator<SourceItem[]> {
-    if (this.#checkpoints.length === 0) return
-    const range = await this.#recount()
-    if (range !== undefined) {
-      const sql = `${this.#selectSql} ${range} ${this.#order.orderBy}`
-      for await (const rows of this.#stream(sql, '')) yield this.#recordsOf(rows)
-    }
+  async #checkUnreachableRows(): Promise<void> {
     if (this.#hasUnreachableRows) return
     const { settings, log } = this.#context
     const { unreachable } = this.#order
@@ -103,64 +102,43 @@ export class InputReader {
     log.warn(`The source skips ${rows}`)
   }
 
-  /**
-   * Updates and deletes only remove rows from a range that was read. So additional rows there have appeared behind the offset. Returns
-   * the WHERE of such a range.
-   */
-  async #recount(): Promise<string | undefined> {
-    const now = { place: this.#place!, rowsRead: this.#rowsRead }
-    if (now.rowsRead > this.#checkpoints.at(-1)!.rowsRead)
-      this.#checkpoints = [...this.#checkpoints.slice(-2), now]
-    const from = this.#checkpoints.find(({ rowsRead }) => now.rowsRead - rowsRead <= MAX_RECOUNTED_ROWS)!
-    const read = now.rowsRead - from.rowsRead
-    if (read === 0) return undefined
-    const range = this.#order.range(from.place, now.place)
-    const missed = Number(await this.#select(`COUNT(*) FROM ${this.#input.from} ${range}`)) - read
-    if (missed <= 0) return undefined
-    this.#checkpoints = [now]
-    this.#context.reportLoss(
-      this.#input.name,
-      `The source had missed at least ${missed} of the rows of ${this.#input.name} ${range}, because they appeared after it had read later rows. It sends all rows of that range again, but may not notice each such row. To prevent this, use mode=timestamp+incrementing and raise timestamp.delay.interval.ms (docs/connectors/jdbc.md#slow-transactions).`,
-    )
-    return range
-  }
-
-  /** Reads the table from its start if its ids have restarted. */
-  async *#followNewIds(): AsyncGenerator<SourceItem[]> {
-    const { offsets, reportLoss } = this.#context
-    const [{ name }, { id }] = [this.#input, this.#place!]
-    const partition = { first_row_of: name }
-    const [former, now] = [this.#firstRow ?? offsets.get(partition), await this.#readFirstRow()]
-    if (now === undefined || isDeepStrictEqual(former, now)) return
-    this.#firstRow = now
-    if (former && id !== undefined && BigInt(now.id) <= BigInt(id) && hasNewIds(former, now)) {
-      reportLoss(
-        `ids of ${name}`,
-        `${name} has a new row with the id ${now.id}, as after a TRUNCATE or a swap. So the source reads it from there, and ids up to ${id} may come a second time.`,
-      )
-      this.#checkpoints = []
-      this.#horizon = new Horizon()
-      // The mark may be of the former rows.
-      this.#mark = undefined
-      yield [this.#moveTo({ time: undefined, id: String(BigInt(now.id) - 1n) })]
+  /** Returns whether there were any. */
+  async *#send(findings: AsyncIterable<Finding>): AsyncGenerator<SourceItem[], boolean> {
+    const { name } = this.#input
+    let hasSent = false
+    for await (const { range, filter, cause } of findings) {
+      const sends = filter ? 'sends them now' : 'sends all rows of that range again'
+      const advice = `To prevent this, ${this.#order.isById ? 'use mode=timestamp+incrementing and ' : ''}raise timestamp.delay.interval.ms (docs/connectors/jdbc.md#late-rows).`
+      const messages = {
+        'late rows': `Rows of ${name} ${range} have appeared after the source had read later rows. It ${sends}. ${advice}`,
+        doubt: `Rows of ${name} ${range} have changed while no task ran, and the table has had late rows before. So the source ${sends}. ${advice}`,
+        'new storage': `${name} was truncated, replaced or rewritten, and its rows ${range} are not as they were. So the source ${sends}, and their ids come a second time.`,
+      }
+      this.#context.reportLoss(`${cause} of ${name}`, messages[cause])
+      const sql = `${this.#selectSql()} ${range} ${filter} ${this.#order.orderBy}`
+      for await (const rows of this.#stream(sql, '')) yield this.#recordsOf(rows)
+      hasSent = true
     }
-    yield [{ partition, offset: now }]
+    return hasSent
   }
 
-  async #readFirstRow(): Promise<FirstRow | undefined> {
+  /** If the ids have begun anew, the next rows come right after the highest one. */
+  #moveBack(): void {
+    const { id } = this.#ledger!.place
+    if (!this.#order.isById || id === undefined || (this.#mark !== undefined && this.#mark >= BigInt(id)))
+      return
+    this.#context.log.warn(
+      `${this.#input.name} no longer has ids as high as ${id}. The source goes on after ${this.#mark ?? 'its start'}, so ids may come a second time.`,
+    )
+    this.#ledger!.moveBackTo(this.#mark)
+    this.#horizon = new Horizon()
+  }
+
+  /** Only ids can begin anew. */
+  async #readStorage(): Promise<string[]> {
     const { path, from } = this.#input
-    if (!path) return undefined
-    using _ = this.#context.waitsFor('the database. Look for locks there')
-    const storageOf = (): Promise<string | undefined> =>
-      this.#database.call(this.#purpose, (session) => session.storageOf(from, path))
-    const storage = await storageOf()
-    if (storage === undefined) return undefined
-    const sql = `${this.#selectSql} WHERE ${this.#order.idSql} IS NOT NULL ${this.#order.orderBy} LIMIT 1`
-    const [row] = await this.#database.query(this.#purpose, sql)
-    if (!row) return undefined
-    const first = firstRowOf(storage, this.#columns!, this.#order.placeOf(row).id!, row)
-    // The row may be from a later storage.
-    return isDeepStrictEqual(first, this.#firstRow) || (await storageOf()) === storage ? first : undefined
+    if (!path || !this.#order.isById) return []
+    return this.#database.call(this.#purpose, (session) => session.storageOf(from, path))
   }
 
   /** Each session of Postgres takes as many ids as the sequence caches, and uses them at any later time. */
@@ -226,45 +204,84 @@ export class InputReader {
     await this.#checkSequence()
   }
 
-  get #selectSql(): string {
-    return `SELECT ${this.#columns!.map(({ name }) => this.#database.quote(name)).join()} FROM ${this.#input.from}`
+  #selectSql(...more: string[]): string {
+    return `SELECT ${[...this.#columnsSql, ...more].join()} FROM ${this.#input.from}`
+  }
+
+  get #columnsSql(): string[] {
+    return this.#columns!.map(({ name }) => this.#database.quote(name))
+  }
+
+  get #keySql(): string {
+    return this.#database.dialect.checksum(this.#order.keys)
+  }
+
+  get #contentSql(): string {
+    if (!this.#input.path || !this.#order.isById) return '0'
+    return this.#database.dialect.checksum(this.#columnsSql.slice(0, this.#ledger!.width))
   }
 
   *#start(): Generator<SourceItem[]> {
     const { offsets, settings } = this.#context
-    const stored = this.#input.partitions.map((partition) => offsets.get(partition)).find(Boolean)
-    const initial = settings['timestamp.initial']
-    if (stored || initial === undefined || settings.mode === 'incrementing')
-      this.#place = this.#order.placeAt(stored ?? {})
+    const order = this.#order
+    const stored = (this.#offset ??= this.#input.partitions.map((one) => offsets.get(one)).find(Boolean))
+    const initial = order.isById ? undefined : settings['timestamp.initial']
+    const place = stored && order.placeAt(stored)
+    let start = NOWHERE
+    if (initial === -1) start = place ?? order.placeAt({ timestamp: millisOf(this.#mark!) })
+    else if (initial !== undefined) start = order.placeAt({ timestamp: initial })
+    const former = stored && Ledger.of(stored)
+    // A person may have moved the offset, and left its ledger.
+    const fits =
+      former?.signature === order.signature &&
+      isDeepStrictEqual(order.placeAt(order.offsetOf(former.place)), place)
+    this.#ledger = fits ? former : new Ledger(order.signature, this.#columns!.length, start, place)
+    this.#recount = new Recount(
+      {
+        from: this.#input.from,
+        order,
+        keySql: this.#keySql,
+        contentSql: () => this.#contentSql,
+        select: (what) => this.#rows(what),
+        storage: () => this.#readStorage(),
+      },
+      this.#ledger,
+    )
     // The offset is stored at once. Otherwise "now" would move with each restart.
-    else
-      yield [
-        this.#moveTo(this.#order.placeAt({ timestamp: initial === -1 ? millisOf(this.#mark!) : initial })),
-      ]
+    if (!stored && initial !== undefined) yield [this.#position()]
+  }
+
+  /** A table has no offset until its first row. */
+  *#storeLedger(): Generator<SourceItem[]> {
+    if (this.#offset && this.#offset['ledger'] !== this.#ledger!.offset['ledger']) yield [this.#position()]
   }
 
   /** Several rows may have one place. The offset moves there only with the last of them, so a crash between them loses none. */
   async *#withPositions(batches: AsyncIterable<Row[]>): AsyncGenerator<SourceItem[]> {
-    const finish = (rows: Row[]): SourceItem[] => [
-      ...this.#recordsOf(rows),
-      this.#moveTo(this.#order.placeOf(rows.at(-1)!)),
-    ]
+    const take = (rows: Row[]): SourceRecord[] => {
+      this.#ledger!.add(...tallyOf(rows, this.#order.isById ? this.#order.placeOf(rows[0]!).id : undefined))
+      return this.#recordsOf(rows)
+    }
+    const finish = (rows: Row[]): SourceItem[] => {
+      const records = take(rows)
+      this.#ledger!.moveTo(this.#order.placeOf(rows.at(-1)!))
+      return [...records, this.#position()]
+    }
     let held: Row[] = []
     for await (const rows of batches) {
-      this.#rowsRead += rows.length
       held = held.concat(rows)
       const last = this.#order.placeOf(held.at(-1)!)
       const finished = held.findLastIndex((row) => !isDeepStrictEqual(this.#order.placeOf(row), last)) + 1
       if (finished > 0) yield finish(held.splice(0, finished))
       else if (held.length > this.#context.settings['batch.max.rows'])
-        yield this.#recordsOf(held.splice(0, held.length - 1))
+        yield take(held.splice(0, held.length - 1))
     }
     if (held.length > 0) yield finish(held)
   }
 
-  #moveTo(place: Place): Position {
-    this.#place = place
-    return { partition: this.#input.partitions[0], offset: this.#order.offsetOf(place) }
+  #position(): Position {
+    this.#offset = { ...this.#order.offsetOf(this.#ledger!.place), ...this.#ledger!.offset }
+    return { partition: this.#input.partitions[0], offset: this.#offset }
   }
 
   #recordsOf(rows: readonly Row[]): SourceRecord[] {
@@ -291,8 +308,12 @@ export class InputReader {
   }
 
   async #select(what: string): Promise<string | null> {
+    return (await this.#rows(what))[0]?.[0] ?? null
+  }
+
+  async #rows(what: string): Promise<(string | null)[][]> {
     using _ = this.#context.waitsFor('the database. Look for locks there')
-    return (await this.#database.query(this.#purpose, `SELECT ${what}`))[0]?.[0] ?? null
+    return await this.#database.query(this.#purpose, `SELECT ${what}`)
   }
 
   #stream(sql: string, suffix = this.#context.settings['query.suffix']): AsyncIterable<Row[]> {

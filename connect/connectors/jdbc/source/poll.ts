@@ -39,11 +39,10 @@ export async function* poll(context: Context): AsyncGenerator<SourceItem[]> {
         using _ = context.waitsFor('the database. Look for locks there')
         await reader.takeMark()
       }
-      if (isListingDue) for (const reader of readers) yield* reader.checkMissedRows()
       const open = readers.length > 0 ? await look() : []
       let pauseMs = settings['poll.interval.ms']
       for (const reader of readers) {
-        const outcome = yield* reader.read(open)
+        const outcome = yield* reader.read(open, isListingDue)
         if (outcome === 'blocked') pauseMs = Math.min(pauseMs, BLOCKED_PAUSE_MS)
         if (outcome === 'more') pauseMs = 0
       }

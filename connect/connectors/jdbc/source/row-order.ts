@@ -1,4 +1,6 @@
 /** The order in which a source reads rows: by timestamp, by id, or by both. It turns places in that order into SQL and offsets. */
+import { hash } from 'node:crypto'
+
 import type { Flat } from '../../../plugin/data.ts'
 import type { Database } from '../database/database.ts'
 import type { Column, Row } from '../database/dialect.ts'
@@ -23,6 +25,10 @@ const EARLIEST = '0001-01-02'
 export class RowOrder {
   readonly idName: string | undefined
   readonly idSql: string | undefined
+  /** The SQL of the timestamp and the id, as far as the mode has them. */
+  readonly keys: readonly string[]
+  /** Changes with anything that gives the same rows other texts as their places. */
+  readonly signature: string
   readonly #timeSql: string | undefined
   readonly #idIndex: number
   readonly #timeIndexes: readonly number[]
@@ -81,6 +87,18 @@ export class RowOrder {
     )
     this.#zone = settings['db.timezone']
     this.#delayMs = settings['timestamp.delay.interval.ms']
+    this.keys = [this.#timeSql, this.idSql].filter((sql) => sql !== undefined)
+    const forms = times.map(({ kind, scale }) => [kind, scale, this.#zone.name])
+    this.signature = hash('sha256', JSON.stringify([this.keys, forms])).slice(0, 8)
+  }
+
+  get isById(): boolean {
+    return this.#timeSql === undefined
+  }
+
+  /** Selects the time and the id of a place. */
+  get placeSql(): string {
+    return `${this.#timeSql ?? 'NULL'}, ${this.idSql ?? 'NULL'}`
   }
 
   /** The SQL of the timestamp, if it has no zone. */
@@ -126,15 +144,23 @@ export class RowOrder {
   }
 
   get orderBy(): string {
-    return `ORDER BY ${[this.#timeSql, this.idSql].filter(Boolean).join(', ')}`
+    return `ORDER BY ${this.keys.join(', ')}`
+  }
+
+  get reverseOrderBy(): string {
+    return `ORDER BY ${this.keys.map((sql) => `${sql} DESC`).join(', ')}`
   }
 
   /** WHERE for the rows after the first place, up to and including the row at the second. */
   range(from: Place, to: Place): string {
-    const upTo = this.#timeSql
-      ? `${this.#timeSql} <= '${to.time}' AND NOT (${this.#after(to)})`
-      : `${this.idSql} <= ${BigInt(to.id!)}`
+    const rest = `NOT (${this.#after(to)})`
+    const upTo = this.#timeSql ? `${this.#timeSql} <= '${to.time ?? EARLIEST}' AND ${rest}` : rest
     return `WHERE ${this.#after(from)} AND ${upTo}`
+  }
+
+  /** The condition for rows with a lower time than the place, or without times a lower id. */
+  before({ time = EARLIEST, id = '0' }: Place): string {
+    return this.#timeSql ? `${this.#timeSql} < '${time}'` : `${this.idSql} < ${BigInt(id)}`
   }
 
   /** WHERE for the rows that no poll finds. */

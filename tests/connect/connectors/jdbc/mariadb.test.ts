@@ -3,6 +3,7 @@ import { testAuthority } from '../../../support/certificates.ts'
 import { startMariadb } from '../../../support/mariadb.ts'
 import { describeWith } from '../../../support/requires.ts'
 import { connectionCases } from './connection-cases.ts'
+import { lateRowCases } from './late-row-cases.ts'
 import { recordsOf, Scene, settingsIn, TOLERANT } from './scene.ts'
 import { sinkCases } from './sink-cases.ts'
 import { sourceCases } from './source-cases.ts'
@@ -13,6 +14,7 @@ const tls = await (await testAuthority()).issue('database', { addresses: ['127.0
 await describeWith(mariadb, 'JDBC with MariaDB', (programs) => {
   const scene = new Scene(() => startMariadb(programs, { tls }))
   sourceCases(scene)
+  lateRowCases(scene)
   sinkCases(scene)
   connectionCases(scene, tls)
   typeCases(scene, [

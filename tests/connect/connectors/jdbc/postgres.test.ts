@@ -3,6 +3,7 @@ import { testAuthority } from '../../../support/certificates.ts'
 import { startPostgres } from '../../../support/postgres.ts'
 import { describeWith } from '../../../support/requires.ts'
 import { connectionCases } from './connection-cases.ts'
+import { lateRowCases } from './late-row-cases.ts'
 import { recordsOf, Scene, settingsIn, TOLERANT } from './scene.ts'
 import { sinkCases } from './sink-cases.ts'
 import { sourceCases } from './source-cases.ts'
@@ -13,6 +14,7 @@ const tls = await (await testAuthority()).issue('database', { addresses: ['127.0
 await describeWith(postgres, 'JDBC with Postgres', (programs) => {
   const scene = new Scene(() => startPostgres(programs, { tls }))
   sourceCases(scene)
+  lateRowCases(scene)
   sinkCases(scene)
   connectionCases(scene, tls)
   typeCases(scene, [

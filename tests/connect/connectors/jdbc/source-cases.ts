@@ -25,37 +25,13 @@ export function sourceCases(scene: Scene): void {
     const first = scene.source(properties)
     expect(await first.ids(2)).toEqual([2, 1])
     await first.stop()
-    expect(JSON.stringify(first.positions().at(-1))).toBe(
+    expect(JSON.stringify(first.positions().at(-1)).replace(/,"ledger":"[^"]*"/, '')).toBe(
       `{"partition":{"protocol":"1","table":"${scene.either('public', 'shop')}.micro"},"offset":{"timestamp_nanos":123456000,"incrementing":1,"timestamp":1719802800123}}`,
     )
     await scene.sql(
       "INSERT INTO micro (at) VALUES ('2024-07-01 12:00:00.123456'); UPDATE micro SET at = '2024-07-02' WHERE id = 2",
     )
     expect(await scene.source(properties, first.positions()).ids(2)).toEqual([3, 2])
-  })
-
-  const REFILL = 'INSERT INTO $t (n) VALUES (7), (8), (9)'
-  test.each<[name: string, sql: string, ids: number[]]>([
-    ['truncated', `$empty; ${REFILL}`, [1, 2, 3, 4]],
-    ['swapped', `DROP TABLE $t; ALTER TABLE $t_next RENAME TO $t; ${REFILL}`, [1, 2, 3, 4]],
-    ['rewritten', 'UPDATE $t SET n = 5 WHERE id = 2; $rewrite', [3]],
-    ['purged', 'DELETE FROM $t WHERE id = 1; $rewrite', [3]],
-    ['updated', 'UPDATE $t SET n = 5', [3]],
-    ['migrated', 'ALTER TABLE $t ADD more INT DEFAULT 1; $rewrite', [3]],
-  ])('mode=incrementing sends each row of a table that was %s, and none twice', async (table, sql, ids) => {
-    for (const name of [table, `${table}_next`]) await create(name)
-    await scene.sql(`INSERT INTO ${table} (n) VALUES (1), (2)`)
-    const first = scene.source(byTime(table, 'incrementing'))
-    await first.rows(2)
-    await first.stop()
-    await scene.sql(
-      `${sql}; INSERT INTO $t (n) VALUES (0)`
-        .replace('$empty', scene.either('TRUNCATE $t RESTART IDENTITY', 'TRUNCATE $t'))
-        .replace('$rewrite', scene.either('CLUSTER $t USING $t_pkey', 'ALTER TABLE $t FORCE'))
-        .replaceAll('$t', table),
-    )
-    const second = scene.source(byTime(table, 'incrementing'), first.positions())
-    expect([await second.ids(ids.length), second.context.flags.size]).toEqual([ids, ids.length > 1 ? 1 : 0])
   })
 
   test('a restart at any offset misses no row with an equal timestamp', async () => {
@@ -99,37 +75,6 @@ export function sourceCases(scene: Scene): void {
       await slow('COMMIT')
       expect(await restarted.ids(2)).toEqual([2, 3])
       expect(await hasty.ids(2)).toEqual([1, 3])
-    },
-  )
-
-  test.each(['incrementing', 'timestamp', 'timestamp+incrementing'])(
-    'mode=%s sends a row that appears behind its offset, and repeats nothing for an update or delete',
-    async (mode) => {
-      const table = `behind_${mode.replace('+', '_')}`
-      await create(table)
-      const insert = (...ids: number[]) =>
-        scene.sql(
-          `INSERT INTO ${table} (id, at) VALUES ${ids.map((id) => `(${id}, '2024-01-0${id}')`).join()}`,
-        )
-      await insert(1, 3)
-      const source = scene.source({
-        ...byTime(table, mode),
-        'table.poll.interval.ms': '0',
-        'db.timezone': 'UTC',
-      })
-      await source.rows(2)
-      expect([...source.context.flags]).toEqual([])
-      await insert(2)
-      expect(await source.ids(2)).toEqual([1, 3, 1, 2, 3])
-      expect(source.positions().at(-1)).toBe(source.items.at(-4))
-      expect([...source.context.flags.values()].join()).toContain('had missed at least 1 of the rows')
-      source.context.flags.clear()
-      await insert(4, 5)
-      await source.rows(7)
-      await scene.sql(`UPDATE ${table} SET at = '2024-02-01' WHERE id = 4; DELETE FROM ${table} WHERE id = 5`)
-      await source.rows(7)
-      expect([...source.context.flags]).toEqual([])
-      expect(source.context.lines.join()).not.toContain('skips rows')
     },
   )
 
