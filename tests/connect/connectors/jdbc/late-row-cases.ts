@@ -226,11 +226,11 @@ export function lateRowCases(scene: Scene): void {
         "'{}', POINT(1, 2), 'é', X'ff', 'é'",
       ],
     )
-    await scene.sql(`CREATE TABLE typed (id SERIAL, ${columns}); INSERT INTO typed VALUES (1, ${values})`)
-    const first = scene.source({ 'table.whitelist': 'typed' })
+    await scene.sql(`CREATE TABLE summed (id SERIAL, ${columns}); INSERT INTO summed VALUES (1, ${values})`)
+    const first = scene.source({ 'table.whitelist': 'summed' })
     await first.rows(1)
     await first.stop()
-    await scene.sql(REWRITE().replace('$t', 'typed'))
-    expect(await scene.source({ 'table.whitelist': 'typed' }, first.positions()).ids(0)).toEqual([])
+    await scene.sql(REWRITE().replace('$t', 'summed'))
+    expect(await scene.source({ 'table.whitelist': 'summed' }, first.positions()).ids(0)).toEqual([])
   })
 }
