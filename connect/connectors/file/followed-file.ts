@@ -2,19 +2,18 @@
 import type { Stats } from 'node:fs'
 import { type FileHandle, open, stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isDeepStrictEqual } from 'node:util'
 import { crc32 } from 'node:zlib'
 
 import type { Flat } from '../../plugin/data.ts'
 import type { TaskContext } from '../../plugin/plugins.ts'
 import type { Settings } from '../../plugin/settings.ts'
+import { quoted } from './archives.ts'
+import { EDGE_BYTES, fits, read } from './fingerprint.ts'
 import { encodingOf, type Line, LineSplitter, unitsOf, widthOf } from './line-splitter.ts'
-import { openRotated, type Rotated, rotatedFiles } from './rotated-files.ts'
+import { hasLater, type Opened, openNext, openOwn, type Version } from './rotated-files.ts'
 
 const CHUNK_BYTES = 64 * 1024
 const POLL_MS = 100
-/** A file is known by its first bytes and the last ones read, because editors and copies give the same file another inode. */
-const EDGE_BYTES = 1024
 
 export class FollowedFile {
   readonly #file: string
@@ -28,7 +27,7 @@ export class FollowedFile {
   #recent: Buffer = Buffer.alloc(0)
   #handle!: FileHandle
   /** The open file as it was when it last had the bytes that are read, or the archive that it is unpacked from. */
-  #known: Pick<Rotated, 'ino' | 'mtimeMs'> = { ino: 0, mtimeMs: Infinity }
+  #known: Version = { ino: 0, mtimeMs: Infinity }
   /** When the file with the name was last found empty, without another one before it. */
   #emptySinceMs = 0
   /** What earlier tasks have read. Its lines are counted only for a message. */
@@ -46,11 +45,17 @@ export class FollowedFile {
     this.#context = context
   }
 
-  /** For a line that `lines` has just given. `start`, `head` and `tail` are checksums, which Java's connector ignores. */
+  /** For a line that `lines` has just given. `start`, `head` and `tail` are checksums. Java's connector reads only `position`. */
   offsetOf({ end: position }: Pick<Line, 'end'>): Flat {
-    if (position < EDGE_BYTES) return { position, start: crc32(this.#head.subarray(0, position)) }
+    const modified = Math.ceil(this.#known.mtimeMs)
+    if (position < EDGE_BYTES) return { position, start: crc32(this.#head.subarray(0, position)), modified }
     const end = this.#recent.length - (this.#splitter!.position - position)
-    return { position, head: this.#checksum, tail: crc32(this.#recent.subarray(end - EDGE_BYTES, end)) }
+    return {
+      position,
+      head: this.#checksum,
+      tail: crc32(this.#recent.subarray(end - EDGE_BYTES, end)),
+      modified,
+    }
   }
 
   /** The number in the file of a line that `lines` has just given. */
@@ -66,9 +71,8 @@ export class FollowedFile {
   }
 
   async *lines(stored: Flat | undefined): AsyncGenerator<Line[]> {
-    this.#handle = await this.#open()
+    ;({ handle: this.#handle, version: this.#known } = await this.#open())
     try {
-      this.#known = await this.#handle.stat()
       if (stored !== undefined) await this.#resume(stored)
       for (;;) {
         // The old file is read to its end after the new one was seen.
@@ -82,8 +86,12 @@ export class FollowedFile {
         const head = await read(this.#handle, 0, EDGE_BYTES)
         if (!startsWith(bytes, tail) || !startsWith(head, this.#head.subarray(0, position))) {
           const offset = this.offsetOf({ end: position })
-          // An older copy may have the same bytes by chance.
-          if (!(await this.#openOwn(offset, this.#known.mtimeMs - 1000))) yield* this.#startNext(offset)
+          const own = await openOwn(this.#file, offset)
+          if (own) await this.#switchTo(own)
+          else {
+            this.#reportGone(position)
+            yield* this.#startNext(offset)
+          }
           continue
         }
         this.#setHead(head)
@@ -93,10 +101,10 @@ export class FollowedFile {
           this.#recent = bytes
           yield (this.#splitter ??= this.#newSplitter()).add(bytes.subarray(tail.length))
         } else if (named !== undefined && named.ino !== opened.ino && (await this.#hasSuccessor(named))) {
-          const [offset, handle] = [this.offsetOf({ end: position }), await this.#open()]
-          if (position > 0 && (await fits(handle, offset))) await this.#switchTo(handle)
+          const [offset, current] = [this.offsetOf({ end: position }), await this.#open()]
+          if (position > 0 && (await fits(current.handle, offset))) await this.#switchTo(current)
           else {
-            await handle.close()
+            await current.handle.close()
             yield* this.#startNext(offset)
           }
         } else await sleep(POLL_MS, undefined, { signal: this.#context.signal })
@@ -109,9 +117,9 @@ export class FollowedFile {
   /** The writer may keep writing to the old file until a later one has bytes. */
   async #hasSuccessor({ size, ctimeMs }: Stats): Promise<boolean> {
     if (size > 0 || ctimeMs === this.#emptySinceMs) return size > 0
-    const hasLater = (await rotatedFiles(this.#file)).some(({ mtimeMs }) => mtimeMs > this.#known.mtimeMs)
-    if (!hasLater) this.#emptySinceMs = ctimeMs
-    return hasLater
+    if (await hasLater(this.#file, this.#known)) return true
+    this.#emptySinceMs = ctimeMs
+    return false
   }
 
   #newSplitter(): LineSplitter {
@@ -125,67 +133,39 @@ export class FollowedFile {
         `The stored position in ${this.#file} is ${position}. Stop the connector, and set an offset such as {"position": 0}.`,
       )
     if (position === 0) return
-    if ((await fits(this.#handle, stored)) || (await this.#openOwn(stored))) {
+    const isCurrent = await fits(this.#handle, stored)
+    const own = isCurrent ? undefined : await openOwn(this.#file, stored)
+    if (own) await this.#switchTo(own)
+    if (isCurrent || own) {
       this.#setHead(await read(this.#handle, 0, EDGE_BYTES))
       const encoding = encodingOf(this.#head, this.#file, this.#encoding)
       const tail = await read(this.#handle, position - EDGE_BYTES, position)
       const width = widthOf(encoding)
       const lineEnd = tail.length < width ? '' : unitsOf(tail.subarray(-width), encoding)
-      if (/[\r\n]/.test(lineEnd)) {
+      // The last line of a rotated file may lack its end. The checksums of 0.6 are too weak to rely on that.
+      if ((own && 'modified' in stored) || /[\r\n]/.test(lineEnd)) {
         this.#splitter = new LineSplitter(this.#maxLineBytes, encoding, position, lineEnd === '\r')
         this.#recent = tail
         this.#skipped = { bytes: position }
         return
       }
-      await this.#switchTo(await this.#open())
     }
+    this.#reportGone(position)
+    const finished = { ino: 0, mtimeMs: Number(stored['modified'] ?? Infinity) }
+    await this.#switchTo(await openNext(this.#file, finished, { position: 0 }, () => this.#open()))
+  }
+
+  #reportGone(position: number): void {
     this.#context.reportLoss(
       'replaced',
-      `${this.#file} was cut or replaced while no task ran. The task reads it from its beginning. Any lines of the old file after byte ${position} are not in Kafka, nor are those of files that were rotated after it. Append such files whole. For the old file, type: tail -c +${position + 1} OLD_FILE >> ${this.#file}`,
+      `${this.#file} was cut or replaced, and no rotated file beside it has the old lines. The task reads it from its beginning. Any lines of the old file after byte ${position} are not in Kafka, and files that were rotated after it may be missing too. Append such files whole. For the old file, type: tail -c +${position + 1} OLD_FILE >> ${quoted(this.#file)}`,
     )
   }
 
-  /** Goes on in the rotated file that the offset belongs to. */
-  async #openOwn(offset: Flat, sinceMs = -Infinity): Promise<boolean> {
-    for (;;) {
-      const files = await rotatedFiles(this.#file)
-      const own = await ownOf(
-        files.filter(({ mtimeMs }) => mtimeMs >= sinceMs),
-        offset,
-      )
-      const handle = own && (await openRotated(own))
-      if (own && handle) await this.#switchTo(handle, own)
-      // A rotation may have moved it meanwhile.
-      if (handle || isDeepStrictEqual(files, await rotatedFiles(this.#file))) return handle !== undefined
-    }
-  }
-
-  /** Opens the file that was written after the one that is read to its end. */
-  async #openNext(offset: Flat): Promise<void> {
-    for (;;) {
-      const files = await rotatedFiles(this.#file)
-      const { ino, mtimeMs } = this.#known
-      const own =
-        files.find((one) => one.ino === ino && one.mtimeMs === mtimeMs) ?? (await ownOf(files, offset))
-      const later = own ? files.slice(files.indexOf(own) + 1) : files.filter((one) => one.mtimeMs > mtimeMs)
-      const next = later.find(({ isReadable }) => isReadable)
-      const handle = next ? await openRotated(next) : await this.#open()
-      if (handle && isDeepStrictEqual(files, await rotatedFiles(this.#file))) {
-        for (const { path } of later.slice(0, next && later.indexOf(next)))
-          this.#context.reportLoss(
-            path,
-            `The task cannot unpack ${path}, which may have lines that are not in Kafka. To send them, append its unpacked text to ${this.#file}. Let the rotation use gzip or zstd, or delaycompress.`,
-          )
-        return this.#switchTo(handle, next)
-      }
-      await handle?.close()
-    }
-  }
-
-  async #switchTo(handle: FileHandle, rotated?: Rotated): Promise<void> {
+  async #switchTo({ handle, version }: Opened): Promise<void> {
     await this.#handle.close()
     this.#handle = handle
-    this.#known = rotated ?? (await handle.stat())
+    this.#known = version
   }
 
   #setHead(head: Buffer): void {
@@ -195,18 +175,25 @@ export class FollowedFile {
 
   async *#startNext(offset: Flat): AsyncGenerator<Line[]> {
     if (this.#splitter) yield this.#splitter.finish()
-    await this.#openNext(offset)
+    const next = await openNext(this.#file, this.#known, offset, () => this.#open())
+    await this.#switchTo(next)
+    if (next.gap !== undefined)
+      this.#context.reportLoss(
+        'gap',
+        `Rotated files from before ${next.gap} seem to be gone. If the task had not reached them, their lines are not in Kafka. For each such file that you still have, type: cat OLD_FILE >> ${quoted(this.#file)}`,
+      )
     this.#splitter = undefined
     this.#recent = Buffer.alloc(0)
     this.#skipped = { bytes: 0 }
     this.#context.log.warn(`${this.#file} was cut or replaced. The task reads it from its beginning.`)
   }
 
-  async #open(): Promise<FileHandle> {
+  async #open(): Promise<Opened> {
     const { signal, log } = this.#context
     for (let isFirst = true; ; isFirst = false) {
       try {
-        return await open(this.#file)
+        const handle = await open(this.#file)
+        return { handle, version: await handle.stat() }
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
       }
@@ -219,39 +206,6 @@ export class FollowedFile {
   }
 }
 
-/** The newest of the files that the offset belongs to. */
-async function ownOf(files: readonly Rotated[], offset: Flat): Promise<Rotated | undefined> {
-  const { position, start, head = start } = offset
-  if (head === undefined || position === 0) return undefined
-  const has = async (file: Rotated, part: Flat): Promise<boolean> => {
-    await using handle = await openRotated(file, Number(part['position'])).catch(() => undefined)
-    return handle !== undefined && (await fits(handle, part))
-  }
-  // The first bytes spare it from unpacking each archive.
-  const first = { position: Math.min(Number(position), EDGE_BYTES), head }
-  for (const file of files.toReversed())
-    if (file.isReadable && (await has(file, first)) && (await has(file, offset))) return file
-  return undefined
-}
-
-/** An offset of Java's connector or of a person has no checksums, and one of 0.6 has no `tail`. */
-async function fits(handle: FileHandle, { position, start, head = start, tail }: Flat): Promise<boolean> {
-  const end = Number(position)
-  const first = await read(handle, 0, Math.min(end, EDGE_BYTES))
-  const last = await read(handle, end - EDGE_BYTES, end)
-  return (
-    last.length === Math.min(end, EDGE_BYTES) &&
-    (head ?? crc32(first)) === crc32(first) &&
-    (tail ?? crc32(last)) === crc32(last)
-  )
-}
-
 function startsWith(bytes: Buffer, start: Buffer): boolean {
   return bytes.subarray(0, start.length).equals(start)
-}
-
-async function read(handle: FileHandle, from: number, to: number): Promise<Buffer> {
-  const start = Math.max(0, from)
-  const buffer = Buffer.allocUnsafe(to - start)
-  return buffer.subarray(0, (await handle.read(buffer, 0, buffer.length, start)).bytesRead)
 }

@@ -12,32 +12,9 @@ import { crc32, gzipSync, zstdCompressSync } from 'node:zlib'
 
 import { encodingOf, LineSplitter } from '../../../../connect/connectors/file/line-splitter.ts'
 import { fileSink } from '../../../../connect/connectors/file/sink.ts'
-import { fileSource } from '../../../../connect/connectors/file/source.ts'
-import type { Position, SourceRecord, Value } from '../../../../connect/plugin/data.ts'
 import * as fc from '../../../support/fast-check.ts'
-import { tempFolder } from '../../../support/temp-folder.ts'
-import { sinkContext, sourceContext } from '../../support/contexts.ts'
-
-const newPath = tempFolder()
-const closers: (() => unknown)[] = []
-afterEach(() => Promise.all(closers.splice(0).map((close) => close())))
-
-function follow(file: string, stored: readonly Position[] = [], more = {}) {
-  const context = sourceContext(fileSource, { file, topic: 't', ...more }, stored)
-  const batches = fileSource.read(context)[Symbol.asyncIterator]()
-  const positions: Position[] = []
-  closers.push(() => batches.return!())
-  const next = async (count: number): Promise<Value[]> => {
-    const values = []
-    while (values.length < count)
-      for (const item of (await batches.next()).value as (SourceRecord & Position)[]) {
-        positions.push(item)
-        if ('value' in item) values.push(item.value)
-      }
-    return values
-  }
-  return { context, next, positions }
-}
+import { sinkContext } from '../../support/contexts.ts'
+import { follow, followAdvice, newPath, rotated } from './follow.ts'
 
 test('lines come out the same in any encoding, with any line end, however the bytes arrive', async () => {
   const encoders = fc.constantFrom<(text: string) => Buffer>(
@@ -129,17 +106,6 @@ describe('a file with the same first KiB as the one before', () => {
 })
 
 describe('the unread lines of a rotated file', () => {
-  async function rotated(rotate: (from: string, to: string) => void) {
-    const file = newPath('log')
-    writeFileSync(file, 'old\n'.repeat(20_000))
-    const first = follow(file)
-    await first.next(20_000)
-    appendFileSync(file, 'unread\n')
-    rotate(file, `${file}.1`)
-    writeFileSync(file, 'new\n')
-    return { file, first }
-  }
-
   test.each([renameSync, copyFileSync])('arrive if no task ran', async (rotate) => {
     const { file, first } = await rotated(rotate)
     const { next, context } = follow(file, first.positions)
@@ -154,19 +120,40 @@ describe('the unread lines of a rotated file', () => {
     expect(await first.next(1)).toEqual(['new'])
   })
 
-  test('are reported if it is gone', async () => {
-    const { file, first } = await rotated(renameSync)
+  test.each(['runs', 'is stopped'])(
+    'are reported if it is gone while the task %s, and arrive after the advice',
+    async (state) => {
+      const elsewhere = newPath('elsewhere')
+      const { file, first } = await rotated((from) => copyFileSync(from, elsewhere))
+      const { next, context } = state === 'runs' ? first : follow(file, first.positions)
+      expect(await next(1)).toEqual(['new'])
+      followAdvice(context.flags.get('replaced')!, elsewhere)
+      expect(await next(1)).toEqual(['unread'])
+    },
+  )
+
+  test('do not take later files with them if it is gone', async () => {
+    const { file, first } = await rotated((from) => rmSync(from))
     writeFileSync(`${file}.1`, 'between\n')
+    utimesSync(`${file}.1`, new Date(), new Date(Date.now() + 1000))
+    writeFileSync(`${file}.3`, 'earlier\n')
+    utimesSync(`${file}.3`, 1e9, 1e9)
     const { next, context } = follow(file, first.positions)
-    expect(await next(1)).toEqual(['new'])
-    expect(context.flags.get('replaced')).toContain('nor are those of files that were rotated after it')
+    expect([await next(2), [...context.flags.keys()]]).toEqual([['between', 'new'], ['replaced']])
   })
 
-  test('are reported if it is compressed with xz', async () => {
-    const { file, first } = await rotated((from, to) => writeFileSync(`${to}.xz`, from))
-    utimesSync(`${file}.1.xz`, new Date(), new Date(Date.now() + 1000))
-    expect(await first.next(1)).toEqual(['new'])
-    expect(first.context.flags.get(`${file}.1.xz`)).toContain('cannot unpack')
+  test.each([
+    ['with it', (from: string) => rmSync(from)],
+    ['alone', (from: string) => renameSync(from, `${from}.3`)],
+  ])('arrive if the next file is gone %s, and so does that after the advice', async (_, rotate) => {
+    const { file, first } = await rotated(rotate)
+    const elsewhere = newPath('elsewhere')
+    writeFileSync(elsewhere, 'second\n')
+    writeFileSync(`${file}.1`, 'third\n')
+    utimesSync(`${file}.1`, new Date(), new Date(Date.now() + 1000))
+    expect(await first.next(3)).toEqual(['unread', 'third', 'new'])
+    followAdvice(first.context.flags.get('gap')!, elsewhere)
+    expect(await first.next(1)).toEqual(['second'])
   })
 
   test('arrive once and in order through any rotations, stalls and restarts', async () => {
