@@ -111,7 +111,7 @@ export class InputReader {
       const advice = `To prevent this, ${this.#order.isById ? 'use mode=timestamp+incrementing and ' : ''}raise timestamp.delay.interval.ms (docs/connectors/jdbc.md#late-rows).`
       const messages = {
         'late rows': `Rows of ${name} ${range} have appeared after the source had read later rows. It ${sends}. ${advice}`,
-        doubt: `Rows of ${name} ${range} have changed while no task ran, and the table has had late rows before. So the source ${sends}. ${advice}`,
+        doubt: `Rows of ${name} ${range} were updated or deleted. That can hide late rows, and the table has had some. So the source ${sends}. ${advice}`,
         'new storage': `${name} was truncated, replaced or rewritten, and its rows ${range} are not as they were. So the source ${sends}, and their ids come a second time.`,
       }
       this.#context.reportLoss(`${cause} of ${name}`, messages[cause])

@@ -132,7 +132,7 @@ export const SETTINGS = {
   }),
   'table.poll.interval.ms': setting.integer({
     default: 60_000,
-    doc: 'How often a poll looks for new and dropped tables, and for missed rows.',
+    doc: 'How often a poll looks for new and dropped tables, and for late rows.',
   }),
   'batch.max.rows': setting.integer({
     default: 1000,

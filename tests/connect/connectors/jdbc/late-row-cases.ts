@@ -129,26 +129,23 @@ export function lateRowCases(scene: Scene): void {
     expect([await later.ids(4), warningsOf(later)]).toEqual([[1, 2, 3, 4], ''])
   })
 
-  test.each(['incrementing', 'timestamp+incrementing'])(
-    'mode=%s finds a late row among the oldest of a large table, and repeats only a part',
-    async (mode) => {
-      const even = Array.from({ length: 270_000 }, (_, index) => 2 * index)
-      const { sql, insertOf, start, read } = await tableOf(mode, even)
-      const first = await read()
-      const upgraded = start(withoutLedger(first))
-      await waitUntil(() => upgraded.positions().length >= 2, 'the old rows are counted', 60_000)
-      await upgraded.stop()
-      await sql(insertOf([1]))
-      for (const former of [first, upgraded]) {
-        const source = start(former.positions())
-        await waitUntil(() => source.positions().length > 0, 'the late row is sent', 60_000)
-        await source.stop()
-        expect(source.records()[1]!.value).toMatchObject({ id: 1 })
-        expect(source.records().length).toBeLessThan(30_000)
-      }
-    },
-    240_000,
-  )
+  test('a late row among the oldest of a large table comes with only a part of the others', async () => {
+    const mode = scene.either('timestamp+incrementing', 'incrementing')
+    const even = Array.from({ length: 270_000 }, (_, index) => 2 * index)
+    const { sql, insertOf, start, read } = await tableOf(mode, even)
+    const first = await read()
+    const upgraded = start(withoutLedger(first))
+    await waitUntil(() => upgraded.positions().length >= 2, 'the old rows are counted', 60_000)
+    await upgraded.stop()
+    await sql(insertOf([1]))
+    for (const former of [first, upgraded]) {
+      const source = start(former.positions())
+      await waitUntil(() => source.positions().length > 0, 'the late row is sent', 60_000)
+      await source.stop()
+      expect(source.records()[1]!.value).toMatchObject({ id: 1 })
+      expect(source.records().length).toBeLessThan(30_000)
+    }
+  }, 240_000)
 
   const REWRITE = (): string => scene.either('VACUUM FULL $t', 'ALTER TABLE $t FORCE')
 
