@@ -8,7 +8,10 @@ type Source = ReturnType<Scene['source']>
 
 /** As a person, Java's connector or version 0.6 stores it. */
 function withoutLedger(source: Source): Position[] {
-  const { partition, offset: { ledger: _, ...offset } = {} } = source.positions().at(-1)!
+  const {
+    partition,
+    offset: { ledger: _, ...offset },
+  } = source.positions().at(-1)!
   return [{ partition, offset }]
 }
 

@@ -10,5 +10,5 @@ test('the ledger of a billion rows is small, complete and even, and comes back f
   expect(counts.reduce((sum, count) => sum + count)).toBe(1e9)
   expect(Math.max(...counts)).toBeLessThan(1e8)
   expect(JSON.stringify(ledger.offset).length).toBeLessThan(2500)
-  expect(Ledger.of(ledger.offset)!.spans).toEqual(ledger.spans.map(({ keys: _, ...span }) => span))
+  expect(Ledger.of(ledger.offset)!.spans).toEqual(ledger.spans.map((span) => ({ ...span, keys: undefined })))
 })
