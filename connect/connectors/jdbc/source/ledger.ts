@@ -29,8 +29,8 @@ export const NO_ROWS: Tally = { count: 0, keySum: 0, contentSum: 0 }
 export const NOWHERE: Place = { time: undefined, id: undefined }
 /** A span can outgrow its size by rows with one timestamp, or by late rows. */
 export const MAX_KEYS = 100_000
+export const SPAN_ROWS = 25_000
 
-const SPAN_ROWS = 25_000
 const RECENT_SPANS = 8
 const OLD_SPANS = 24
 

@@ -3,7 +3,16 @@ import { randomInt } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 
 import type { Row } from '../database/dialect.ts'
-import { hasNewRows, type Ledger, MAX_KEYS, NO_ROWS, type Span, sumOf, type Tally } from './ledger.ts'
+import {
+  hasNewRows,
+  type Ledger,
+  MAX_KEYS,
+  NO_ROWS,
+  type Span,
+  SPAN_ROWS,
+  sumOf,
+  type Tally,
+} from './ledger.ts'
 import type { Place, RowOrder } from './row-order.ts'
 
 /** Bounds each statement, and what one check costs beyond the recent spans. */
@@ -56,7 +65,8 @@ export class Recount {
     const ledger = this.#ledger
     const [first] = ledger.spans as [Span]
     if (first.tally === undefined) {
-      const [from, tally] = await this.#lastPiece(first.from, first.to)
+      const size = ledger.recent.includes(first) ? SPAN_ROWS : PIECE_ROWS
+      const [from, tally] = await this.#lastPiece(first.from, first.to, size)
       if (from === first.from) first.tally = tally
       else ledger.split(from, tally)
     }
@@ -134,12 +144,12 @@ export class Recount {
   }
 
   /** Counts the last rows between the places. Returns the place before them, which is `from` itself if they are all. */
-  async #lastPiece(from: Place, to: Place): Promise<[Place, Tally]> {
+  async #lastPiece(from: Place, to: Place, size = PIECE_ROWS): Promise<[Place, Tally]> {
     const { order, keySql } = this.#table
     const rows = `FROM ${this.#table.from}`
     // Rows with one timestamp stay together, however many they are.
     const [edge] = await this.#table.select(
-      `${order.placeSql} ${rows} ${order.range(from, to)} AND ${order.before(to)} ${order.reverseOrderBy} LIMIT 1 OFFSET ${PIECE_ROWS}`,
+      `${order.placeSql} ${rows} ${order.range(from, to)} AND ${order.before(to)} ${order.reverseOrderBy} LIMIT 1 OFFSET ${size}`,
     )
     const start = edge ? { time: edge[0] ?? undefined, id: edge[1] ?? undefined } : from
     const [[count, keySum, contentSum, lowestId] = []] = await this.#table.select(

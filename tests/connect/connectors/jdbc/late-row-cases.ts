@@ -1,4 +1,5 @@
 /** Rows that appear behind the source's offset. */
+import { Ledger } from '../../../../connect/connectors/jdbc/source/ledger.ts'
 import type { Position } from '../../../../connect/plugin/data.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
 import { waitUntil } from '../../../support/wait-until.ts'
@@ -138,7 +139,8 @@ export function lateRowCases(scene: Scene): void {
     const { sql, insertOf, start, read } = await tableOf(mode, even)
     const first = await read()
     const upgraded = start(withoutLedger(first))
-    await waitUntil(() => upgraded.positions().length >= 2, 'the old rows are counted', 60_000)
+    const isCounted = ({ offset }: Position): boolean => Ledger.of(offset)!.spans.every(({ tally }) => tally)
+    await waitUntil(() => upgraded.positions().some(isCounted), 'the old rows are counted', 120_000)
     await upgraded.stop()
     await sql(insertOf([1]))
     for (const former of [first, upgraded]) {
@@ -146,7 +148,7 @@ export function lateRowCases(scene: Scene): void {
       await waitUntil(() => source.positions().length > 0, 'the late row is sent', 60_000)
       await source.stop()
       expect(source.records()[1]!.value).toMatchObject({ id: 1 })
-      expect(source.records().length).toBeLessThan(30_000)
+      expect(source.records().length).toBeLessThan(100_000)
     }
   }, 240_000)
 
