@@ -18,7 +18,8 @@ function withoutLedger(source: Source): Position[] {
 
 const warningsOf = (source: Source): string => [...source.context.flags.values()].join()
 
-export function lateRowCases(scene: Scene): void {
+/** The large table is costly, so one database gets it. */
+export function lateRowCases(scene: Scene, { withLargeTable = false } = {}): void {
   let tables = 0
   /** A row's time is its id, in seconds of 2024. */
   async function tableOf(mode: string, ids: readonly number[], more = '') {
@@ -133,24 +134,25 @@ export function lateRowCases(scene: Scene): void {
     expect([await later.ids(4), warningsOf(later)]).toEqual([[1, 2, 3, 4], ''])
   })
 
-  test('a late row among the oldest of a large table comes with only a part of the others', async () => {
-    const mode = scene.either('timestamp+incrementing', 'incrementing')
-    const even = Array.from({ length: 270_000 }, (_, index) => 2 * index)
-    const { sql, insertOf, start, read } = await tableOf(mode, even)
-    const first = await read()
-    const upgraded = start(withoutLedger(first))
-    const isCounted = ({ offset }: Position): boolean => Ledger.of(offset)!.spans.every(({ tally }) => tally)
-    await waitUntil(() => upgraded.positions().some(isCounted), 'the old rows are counted', 120_000)
-    await upgraded.stop()
-    await sql(insertOf([1]))
-    for (const former of [first, upgraded]) {
-      const source = start(former.positions())
-      await waitUntil(() => source.positions().length > 0, 'the late row is sent', 60_000)
-      await source.stop()
-      expect(source.records()[1]!.value).toMatchObject({ id: 1 })
-      expect(source.records().length).toBeLessThan(100_000)
-    }
-  }, 240_000)
+  if (withLargeTable)
+    test('a late row among the oldest of a large table comes with only a part of the others', async () => {
+      const even = Array.from({ length: 210_000 }, (_, index) => 2 * index)
+      const { sql, insertOf, start, read } = await tableOf('timestamp+incrementing', even)
+      const first = await read()
+      const upgraded = start(withoutLedger(first))
+      const isCounted = ({ offset }: Position): boolean =>
+        Ledger.of(offset)!.spans.every(({ tally }) => tally)
+      await waitUntil(() => upgraded.positions().some(isCounted), 'the old rows are counted', 120_000)
+      await upgraded.stop()
+      await sql(insertOf([1]))
+      for (const former of [first, upgraded]) {
+        const source = start(former.positions())
+        await waitUntil(() => source.positions().length > 0, 'the late row is sent', 60_000)
+        await source.stop()
+        expect(source.records()[1]!.value).toMatchObject({ id: 1 })
+        expect(source.records().length).toBeLessThan(50_000)
+      }
+    }, 240_000)
 
   const REWRITE = (): string => scene.either('VACUUM FULL $t', 'ALTER TABLE $t FORCE')
 

@@ -14,7 +14,7 @@ const tls = await (await testAuthority()).issue('database', { addresses: ['127.0
 await describeWith(postgres, 'JDBC with Postgres', (programs) => {
   const scene = new Scene(() => startPostgres(programs, { tls }))
   sourceCases(scene)
-  lateRowCases(scene)
+  lateRowCases(scene, { withLargeTable: true })
   sinkCases(scene)
   connectionCases(scene, tls)
   typeCases(scene, [
