@@ -283,6 +283,7 @@ export class ClassicGroup implements GroupMachine {
     member.joinTicket = undefined
     if (error !== 'NONE') {
       this.#sessions.rename(member, before.id)
+      this.#roster.setProtocols(member, before.protocols)
       Object.assign(member, before, { joinTicket: undefined, syncTicket: undefined })
       this.#out.reply(message.ticket, failedJoin('', error))
     } else {

@@ -82,7 +82,7 @@ export class MemberSessions {
       this.#out.reply(member.joinTicket, failedJoin(member.id, 'REBALANCE_IN_PROGRESS'))
     }
     member.joinTicket = message.ticket
-    member.protocols = message.protocols
+    this.#roster.setProtocols(member, message.protocols)
     member.sessionTimeoutMs = message.sessionTimeoutMs
     member.rebalanceTimeoutMs = message.rebalanceTimeoutMs
     member.clientId = message.clientId

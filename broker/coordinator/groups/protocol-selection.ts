@@ -3,24 +3,26 @@
  */
 import type { Protocol } from './messages.ts'
 
-/** Names of the protocols that every member supports; empty if there are no members. */
-function commonProtocols(members: Iterable<readonly Protocol[]>): Set<string> {
-  let common: string[] | undefined
-  for (const protocols of members) {
-    const names = new Set(protocols.map(({ name }) => name))
-    common = common === undefined ? [...names] : common.filter((name) => names.has(name))
-  }
-  return new Set(common)
+/** The names of those protocols that are also in `common`. Without `common`, the names of all. */
+export function narrow(
+  common: ReadonlySet<string> | undefined,
+  protocols: readonly Protocol[],
+): ReadonlySet<string> {
+  const known = protocols.map(({ name }) => name).filter((name) => common?.has(name) ?? true)
+  return new Set(known)
 }
 
 /**
- * Each member votes for its first protocol that all members support. If several have equally many votes, the first
- * one voted for wins, so the result is deterministic. The members must have a protocol in common.
+ * Each member votes for its first protocol among the `candidates`, which all members support. If several have equally many
+ * votes, the first one voted for wins, so the result is deterministic. There must be a candidate.
  */
-export function selectProtocol(members: readonly (readonly Protocol[])[]): string {
-  const candidates = commonProtocols(members)
+export function selectProtocol(
+  members: Iterable<{ readonly protocols: readonly Protocol[] }>,
+  candidates: ReadonlySet<string>,
+): string {
+  if (candidates.size === 1) return [...candidates][0]!
   const votes = new Map<string, number>()
-  for (const protocols of members) {
+  for (const { protocols } of members) {
     const vote = protocols.find(({ name }) => candidates.has(name))
     if (vote !== undefined) votes.set(vote.name, (votes.get(vote.name) ?? 0) + 1)
   }

@@ -6,7 +6,7 @@
  */
 import type { ErrorName } from '../../../common/protocol/errors.ts'
 import type { JoinMessage, JoinReply, MemberIdentity, Protocol, SyncReply, Ticket } from './messages.ts'
-import { selectProtocol } from './protocol-selection.ts'
+import { narrow, selectProtocol } from './protocol-selection.ts'
 import type { StoredGroup } from './state-records.ts'
 
 export interface Member {
@@ -16,7 +16,8 @@ export interface Member {
   clientHost: string
   sessionTimeoutMs: number
   rebalanceTimeoutMs: number
-  protocols: readonly Protocol[]
+  /** Change them with `Roster.setProtocols`. */
+  readonly protocols: readonly Protocol[]
   assignment: Buffer
   joinTicket: Ticket | undefined
   syncTicket: Ticket | undefined
@@ -62,6 +63,9 @@ export class Roster {
   leader: string | null = null
   readonly #byId = new Map<string, Member>()
   readonly #idByInstance = new Map<string, string>()
+  #protocolBytes = 0
+  /** Names of the protocols that every member supports. Undefined if they have to be found again. */
+  #common: ReadonlySet<string> | undefined
 
   get size(): number {
     return this.#byId.size
@@ -69,9 +73,9 @@ export class Roster {
 
   /** An estimate of the members' memory. */
   get bytes(): number {
-    let bytes = 0
-    for (const { id, clientId, protocols, assignment } of this.#byId.values())
-      bytes += MEMBER_BYTES + id.length + clientId.length + protocolBytes(protocols) + assignment.length
+    let bytes = this.#protocolBytes
+    for (const { id, clientId, assignment } of this.#byId.values())
+      bytes += MEMBER_BYTES + id.length + clientId.length + assignment.length
     return bytes
   }
 
@@ -94,12 +98,25 @@ export class Roster {
     this.#byId.set(member.id, member)
     if (member.instanceId !== null) this.#idByInstance.set(member.instanceId, member.id)
     this.leader ??= member.id
+    this.#protocolBytes += protocolBytes(member.protocols)
+    this.#common &&= narrow(this.#common, member.protocols)
   }
 
   remove(member: Member): void {
     this.#byId.delete(member.id)
     if (member.instanceId !== null) this.#idByInstance.delete(member.instanceId)
     if (member.id === this.leader) this.leader = null
+    this.#protocolBytes -= protocolBytes(member.protocols)
+    this.#common = undefined
+  }
+
+  setProtocols(member: Member, protocols: readonly Protocol[]): void {
+    const keepsNames =
+      protocols.length === member.protocols.length &&
+      protocols.every(({ name }, at) => name === member.protocols[at]!.name)
+    if (!keepsNames) this.#common = undefined
+    this.#protocolBytes += protocolBytes(protocols) - protocolBytes(member.protocols)
+    Object.assign(member, { protocols })
   }
 
   /** Gives a static member the member id of its new process. */
@@ -142,24 +159,20 @@ export class Roster {
   agreesWith(protocolType: string, protocols: readonly Protocol[]): boolean {
     if (protocolType === '' || protocols.length === 0) return false
     if (this.size === 0) return true
-    return protocolType === this.protocolType && protocols.some(({ name }) => this.#allKnow(name))
+    return (
+      protocolType === this.protocolType && protocols.some(({ name }) => this.#commonProtocols().has(name))
+    )
   }
 
-  /** Runs for every member that joins, so it does not build a list of common protocols. */
-  #allKnow(name: string): boolean {
-    for (const { protocols } of this.#byId.values()) {
-      if (!protocols.some((protocol) => protocol.name === name)) return false
-    }
-    return true
+  #commonProtocols(): ReadonlySet<string> {
+    if (this.#common === undefined)
+      for (const { protocols } of this.#byId.values()) this.#common = narrow(this.#common, protocols)
+    return this.#common ?? new Set()
   }
 
   /** The protocol that the members would select now. */
   preferredProtocol(): string {
-    return selectProtocol(this.#protocols())
-  }
-
-  #protocols(): (readonly Protocol[])[] {
-    return this.all().map((member) => member.protocols)
+    return selectProtocol(this.#byId.values(), this.#commonProtocols())
   }
 
   /** Keeps the leader if it has joined again, or elects the first member that has. Returns false if none has. */
