@@ -17,7 +17,8 @@ import type { MixedGroupSettings } from './consumer/settings.ts'
 import { hashTopics, NO_TOPICS } from './consumer/topic-hash.ts'
 import type { TopicsView } from './consumer/topics-view.ts'
 import { type Member, NO_ASSIGNMENT, Roster } from './roster.ts'
-import { decodeSubscriptions, MAX_TOPICS, type Subscription } from './subscriptions.ts'
+import { MAX_TOPICS } from './subscribed-names.ts'
+import { decodeSubscriptions, type Subscription } from './subscriptions.ts'
 
 /**
  * Converts a classic group into the roster of a consumer group. Set `isRebalancing` if the classic group is not
@@ -57,7 +58,7 @@ export function toConsumerRoster(
       assigned: withEpoch(target, classic.generationId),
     })
     roster.setTarget(member.id, target)
-    checkTopics(roster.namedTopics)
+    checkTopics(roster.names.size)
   }
   roster.metadataHash = isRebalancing ? NO_TOPICS : hashTopics(roster.topics(), topics)
   roster.changeAll()

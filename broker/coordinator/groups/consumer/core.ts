@@ -5,11 +5,9 @@
  * The roster in memory is authoritative, and the log follows it. If a store fails, its clients get the error, and the
  * unstored changes go with the next store.
  */
-import { hash } from 'node:crypto'
 import { type ErrorName, KafkaError } from '../../../../common/protocol/errors.ts'
 import type { GroupState } from '../request-checks.ts'
 import type { Replies, Ticket } from '../messages.ts'
-import { checkSubscription } from '../subscriptions.ts'
 import type { Outbox } from '../outbox.ts'
 import type { ConsumerStateRecord } from '../state-records.ts'
 import type { Assignment, TopicPartitions } from './assignment.ts'
@@ -170,16 +168,20 @@ export class ConsumerCore {
     const { roster, settings } = this
     const topics = settings.consumer.topics()
     const counts = new Map<string, number>()
-    const shared = new Map<string, Set<string>>()
-    const topicIds = (member: ConsumerMember): Set<string> => {
-      // A long string is a slow key of a Map.
-      const key = hash('sha256', JSON.stringify([member.topicRegex, member.topicNames]))
-      if (!shared.has(key)) shared.set(key, topicIdsOf(roster.topicsOf(member), topics))
-      return shared.get(key)!
-    }
+    // Keys are made of these numbers, because a long string is a slow key of a Map.
+    const numbers = new Map<string, number>()
     for (const name of roster.topics()) {
       const topic = topics.topic(name)
-      if (topic !== undefined) counts.set(topic.id, topic.partitionCount)
+      if (topic === undefined) continue
+      counts.set(topic.id, topic.partitionCount)
+      numbers.set(name, numbers.size)
+    }
+    const regexes = new Map(Array.from(roster.regexes.keys(), (regex, number) => [regex, number]))
+    const shared = new Map<string, Set<string>>()
+    const topicIds = (member: ConsumerMember): Set<string> => {
+      let key = `${regexes.get(member.topicRegex ?? '')}`
+      for (const name of member.topicNames) if (numbers.has(name)) key += ` ${numbers.get(name)}`
+      return shared.getOrInsertComputed(key, () => topicIdsOf(roster.topicsOf(member), topics))
     }
     const members = Array.from(roster.all(), (member) => ({
       id: member.id,
@@ -282,7 +284,7 @@ export class ConsumerCore {
 
   refuseManyTopics(memberId: string, instanceId: string | null, topics: readonly string[]): void {
     const { roster } = this
-    checkSubscription(topics, roster.byInstance(instanceId) ?? roster.get(memberId), roster.all())
+    roster.names.check((roster.byInstance(instanceId) ?? roster.get(memberId))?.topicNames, topics)
   }
 
   refuseIfFull(memberId: string): void {

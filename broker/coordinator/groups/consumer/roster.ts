@@ -7,6 +7,7 @@ import type { ErrorName } from '../../../../common/protocol/errors.ts'
 import type { MemberIdentity } from '../messages.ts'
 import { MEMBER_BYTES, protocolBytes } from '../roster.ts'
 import type { ConsumerStateRecord, StoredRegex } from '../state-records.ts'
+import { count, SubscribedNames } from '../subscribed-names.ts'
 import { type Assignment, fromList, NO_PARTITIONS, sameAssignment } from './assignment.ts'
 import { type ConsumerMember, newMember, sameCurrent, sameMetadata } from './member.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
@@ -43,14 +44,14 @@ export class ConsumerRoster {
   targetTimestampMs = 0
   /** An estimate of the members' memory. */
   bytes = 0
+  readonly names = new SubscribedNames()
   /** Whether the log has the partition counts that releases before 4.1 stored. */
   #hasPartitionRecord = false
   readonly #members = new Map<string, ConsumerMember>()
   readonly #idByInstance = new Map<string, string>()
   readonly #targets = new Map<string, Assignment>()
   readonly #regexes = new Map<string, ResolvedRegex>()
-  /** The number of members that subscribe to each topic by name, and to each regular expression. */
-  readonly #nameSubscribers = new Map<string, number>()
+  /** The number of members that subscribe to each regular expression. */
   readonly #regexSubscribers = new Map<string, number>()
   /** Member ids by topic id and partition. A member owns a partition until it confirms that it has given it up. */
   readonly #owners = new Map<string, Map<number, string>>()
@@ -114,6 +115,7 @@ export class ConsumerRoster {
     if (!changesMetadata && !changesCurrent) return
     if (before !== undefined) this.#release(before)
     this.#members.set(member.id, member)
+    this.names.replace(before?.topicNames, member.topicNames)
     this.#count(member, 1)
     if (member.instanceId !== null) this.#idByInstance.set(member.instanceId, member.id)
     for (const [topicId, partition] of partitionsOf(member)) this.#own(topicId, partition, member.id)
@@ -124,6 +126,7 @@ export class ConsumerRoster {
     const memberId = member.id
     this.#release(member)
     this.#members.delete(memberId)
+    this.names.replace(member.topicNames, [])
     if (this.byInstance(member.instanceId) === undefined && member.instanceId !== null) {
       this.#idByInstance.delete(member.instanceId)
     }
@@ -143,7 +146,7 @@ export class ConsumerRoster {
     else owners.set(partition, memberId)
   }
 
-  /** Removes the member's partitions and subscriptions from the indexes, before the member is removed or replaced. */
+  /** Removes the member's partitions and regular expression from the indexes, before the member is removed or replaced. */
   #release(member: ConsumerMember): void {
     this.#count(member, -1)
     for (const [topicId, partition] of partitionsOf(member)) {
@@ -201,26 +204,21 @@ export class ConsumerRoster {
   }
 
   #count(member: ConsumerMember, change: 1 | -1): void {
-    const { topicNames, topicRegex } = member
+    const { topicRegex } = member
     this.bytes += change * bytesOf(member)
-    for (const name of topicNames) count(this.#nameSubscribers, name, change)
     if (topicRegex !== null && topicRegex !== '') count(this.#regexSubscribers, topicRegex, change)
   }
 
-  /** Names of the topics that a member reads, by name or by its resolved regular expression. */
-  topicsOf({ topicNames, topicRegex }: ConsumerMember): Set<string> {
+  /** Names of the topics that a member reads, by name or by its resolved regular expression. A name may come twice. */
+  topicsOf({ topicNames, topicRegex }: ConsumerMember): readonly string[] {
     const matched = topicRegex === null ? undefined : this.#regexes.get(topicRegex)
-    return new Set([...topicNames, ...(matched?.topics ?? [])])
+    return matched === undefined ? topicNames : topicNames.concat(matched.topics)
   }
 
-  /** The number of topics that at least one member subscribes to by name. */
-  get namedTopics(): number {
-    return this.#nameSubscribers.size
-  }
-
-  /** Names of the topics that at least one member reads. */
-  topics(): Set<string> {
-    const names = new Set(this.#nameSubscribers.keys())
+  /** Names of the topics that at least one member reads. Use them before the roster changes. */
+  topics(): SubscribedNames | ReadonlySet<string> {
+    if (this.#regexSubscribers.size === 0) return this.names
+    const names = new Set(this.names)
     for (const regex of this.#regexSubscribers.keys()) {
       for (const name of this.#regexes.get(regex)?.topics ?? []) names.add(name)
     }
@@ -326,13 +324,6 @@ function bytesOf({ id, clientId, topicNames, classic, assigned }: ConsumerMember
   for (const name of topicNames) bytes += NAME_BYTES + name.length
   for (const partitions of assigned.values()) bytes += PARTITION_BYTES * (1 + partitions.size)
   return bytes
-}
-
-/** Removes the entry when the last subscriber is gone. */
-function count(subscribers: Map<string, number>, subscription: string, change: 1 | -1): void {
-  const left = (subscribers.get(subscription) ?? 0) + change
-  if (left === 0) subscribers.delete(subscription)
-  else subscribers.set(subscription, left)
 }
 
 function storedRegex(resolved: ResolvedRegex | undefined): StoredRegex | null {

@@ -2,10 +2,10 @@
  * The members of a share group, and its stored progress in each partition. It does no I/O: a change returns the records to
  * store. Partitions are shared, so no member has to give one up before another gets it.
  */
-import { checkSubscription } from '../subscriptions.ts'
 import { KafkaError } from '../../../../common/protocol/errors.ts'
 import type { TopicsView } from '../consumer/topics-view.ts'
 import type { OffsetOfGroup } from '../offset-store.ts'
+import { SubscribedNames } from '../subscribed-names.ts'
 import { type AssignedTopic, assignShares, type ShareAssignment } from './assignor.ts'
 import type { ShareMember, ShareRecord, StoredPartition } from './records.ts'
 
@@ -37,6 +37,7 @@ export class ShareGroup {
   /** The topics to which share.auto.offset.reset has been applied. Their later partitions begin at offset 0. */
   begunTopics: readonly string[] = []
   readonly members = new Map<string, ShareMember>()
+  readonly #names = new SubscribedNames()
   readonly #partitions = new Map<string, PartitionOfGroup>()
   #partitionBytes = 0
   /** The assignments for the present epoch. Undefined after a change of the members, and under a new coordinator. */
@@ -71,7 +72,9 @@ export class ShareGroup {
     else {
       const bytesOf = (member?: ShareMember | null): number =>
         member ? MEMBER_BYTES + member.topicNames.length * NAME_BYTES : 0
-      this.memberBytes += bytesOf(value) - bytesOf(this.members.get(key.memberId))
+      const before = this.members.get(key.memberId)
+      this.memberBytes += bytesOf(value) - bytesOf(before)
+      this.#names.replace(before?.topicNames, value?.topicNames)
       if (value === null) this.members.delete(key.memberId)
       else this.members.set(key.memberId, value)
     }
@@ -113,7 +116,7 @@ export class ShareGroup {
   ): { member: ShareMember; records: ShareRecord[] } {
     const { memberId, memberEpoch, clientId, clientHost } = request
     const before = this.#admit(request, maxSize)
-    if (request.topicNames) checkSubscription(request.topicNames, before, this.members.values())
+    if (request.topicNames) this.#names.check(before?.topicNames, request.topicNames)
     const topicNames = request.topicNames ? [...new Set(request.topicNames)].toSorted() : before!.topicNames
     const isOther = before === undefined || JSON.stringify(topicNames) !== JSON.stringify(before.topicNames)
     const rackId = request.rackId ?? before?.rackId ?? null
@@ -160,13 +163,10 @@ export class ShareGroup {
   /** Assigns again if the members or their topics have changed. No two assignments have the same epoch. */
   #assignments(view: TopicsView): Map<string, ShareAssignment> {
     if (this.#target?.revision === view.revision) return this.#target.assignments
-    const topics = new Map<string, AssignedTopic>()
-    for (const name of [
-      ...new Set([...this.members.values()].flatMap(({ topicNames }) => topicNames)),
-    ].toSorted()) {
-      const topic = view.topic(name)
-      if (topic !== undefined) topics.set(name, topic)
-    }
+    const existing = [...this.#names].filter((name) => view.topic(name) !== undefined)
+    const topics = new Map<string, AssignedTopic>(
+      existing.toSorted().map((name) => [name, view.topic(name)!]),
+    )
     const text = JSON.stringify([...topics.values()])
     if (this.#target?.topics !== text) {
       if (this.#target !== undefined || [...this.members.values()].some(({ epoch }) => epoch === this.epoch))

@@ -12,7 +12,7 @@ import type { TopicsView } from '../consumer/topics-view.ts'
 import { GroupTimers } from '../group-timers.ts'
 import type { ShareAssignment } from './assignor.ts'
 import { encodeShareRecord, type ShareRecord, type StoredPartition } from './records.ts'
-import { MAX_TOPICS } from '../subscriptions.ts'
+import { MAX_TOPICS } from '../subscribed-names.ts'
 import {
   JOIN_EPOCH,
   LEAVE_EPOCH,
