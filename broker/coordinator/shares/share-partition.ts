@@ -27,7 +27,7 @@ export interface SharePartitionOptions {
   readonly partition: Partition
   readonly token: string
   readonly settings: () => ShareSettings
-  readonly states: Pick<StateClient, 'send'>
+  readonly states: Pick<StateClient, 'turn' | 'send'>
   readonly letters: Pick<DeadLetters, 'write'>
   readonly repairs: Pick<BatchRepairs, 'suspect'>
   readonly memory: WindowMemory
@@ -400,6 +400,7 @@ export class SharePartition {
     const { groupId, partition, token, states, clock, logger } = this.#options
     const { signal } = this.#closing
     for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, MAX_STORE_RETRY_MS)) {
+      await states.turn(groupId)
       signal.throwIfAborted()
       const { topicId, index, leaderEpoch } = partition
       const entry = {

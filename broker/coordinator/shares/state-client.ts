@@ -1,6 +1,7 @@
 /** Takes the state of share groups from the leaders of partitions to the coordinators of the groups. */
 import { errorName, KafkaError } from '../../../common/protocol/errors.ts'
 import { type ShareProgress, StoreShareState } from '../../../common/protocol/share-state.ts'
+import { PieceQueue, SLICE_MS } from '../../../common/runtime/event-loop.ts'
 import type { ClusterMetadata } from '../../metadata/cluster-metadata.ts'
 import type { BrokerChannels } from '../broker-channels.ts'
 import { type GroupCoordinator, OFFSETS_TOPIC } from '../group-coordinator.ts'
@@ -23,11 +24,16 @@ interface Call extends Omit<PromiseWithResolvers<ShareProgress | null>, 'promise
 const TIMEOUT_MS = 10_000
 const MAX_WAITING = 100_000
 const MAX_IN_REQUEST = 200
+/** One request can make thousands of partitions load or write their state. */
+const MAX_IN_TURN = 100
 
 export class StateClient {
   readonly #options: StateClientOptions
   readonly #queues = new Map<number, RequestBatches<Call>>()
   readonly #calls = new Set<Call>()
+  #sent = 0
+  /** Its clock counts entries, because the work on an entry follows an `await`. */
+  readonly #pieces = new PieceQueue({ monotonicMs: () => (this.#sent * SLICE_MS) / MAX_IN_TURN })
   readonly close: () => void
 
   constructor(options: StateClientOptions) {
@@ -37,6 +43,11 @@ export class StateClient {
       for (const { entry, coordinator, reject } of this.#calls)
         if (this.#coordinatorOf(entry.groupId) !== coordinator) reject(new KafkaError('NOT_COORDINATOR'))
     })
+  }
+
+  /** Resolves when the caller may make an entry and send it. Groups take turns. */
+  turn(groupId: string): Promise<void> {
+    return this.#pieces.run(() => void (this.#sent += 1), groupId)
   }
 
   /** Tries `ShareGroups.store` once, on this broker or on another one. */

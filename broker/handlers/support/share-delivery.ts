@@ -2,6 +2,7 @@
 import type { ShareFetch } from '../../../common/protocol/apis/share-fetch.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { RequestOf } from '../../../common/protocol/schema.ts'
+import { ownTurn } from '../../../common/protocol/steps.ts'
 import { ACQUIRE_MODES } from '../../../common/share-groups.ts'
 import type { SharePartition } from '../../coordinator/shares/share-partition.ts'
 import type { SessionPartition, ShareSession } from '../../coordinator/shares/share-session.ts'
@@ -21,6 +22,8 @@ interface Locked {
 
 /** A response is read in one turn of the event loop. */
 const MAX_BYTES = 8 * 1024 * 1024
+/** The first look at a partition begins to load its state, and costs much more than later ones. */
+const MAX_FIRST_LOOKS = 200
 
 /**
  * Puts records or errors into the outcomes of `asked`. Resolves with the pause that the client's quota requires, in
@@ -40,8 +43,8 @@ export async function deliver(
   while (!signal.aborted && shares.sessions.isOpen(session)) {
     const leftMs = endMs - clock.monotonicMs()
     locked = search.look(leftMs > 0 ? request.minBytes : 0)
-    if (locked.length > 0 || search.hasFailed || leftMs <= 0) break
-    await search.untilChange(leftMs)
+    if (locked.length > 0 || search.hasFailed || (leftMs <= 0 && !search.isCut)) break
+    await (search.isCut ? ownTurn() : search.untilChange(leftMs))
   }
   const sizeBytes = locked.reduce((sum, { records }) => sum + records.length, 0)
   const throttleTimeMs = quotas.active ? quotas.fetched(context, sizeBytes) : 0
@@ -61,6 +64,7 @@ export async function deliver(
 
 class Search {
   hasFailed = false
+  #firstLooks = 0
   readonly #request: Request
   readonly #asked: ShareRequest
   readonly #context: RequestContext
@@ -71,6 +75,11 @@ class Search {
     this.#asked = asked
     this.#session = session
     this.#context = context
+  }
+
+  /** Whether the last `look` may have left partitions to the next turn. */
+  get isCut(): boolean {
+    return this.#firstLooks === MAX_FIRST_LOOKS
   }
 
   /** Locks records if about `minBytes` are available. */
@@ -86,6 +95,7 @@ class Search {
     )
     let [available, wanted] = [0, maxRecords]
     const locked: Locked[] = []
+    this.#firstLooks = 0
     if (minBytes > 1) this.#visit((share) => (available += share.availableBytes(minBytes)) < minBytes)
     if (minBytes > 1 && available < minBytes) return locked
     this.#visit((share, target) => {
@@ -110,7 +120,7 @@ class Search {
     const { ready } = this.#session
     let left = ready.size
     for (const target of ready) {
-      if (left-- === 0) return
+      if (left-- === 0 || this.isCut) return
       ready.delete(target)
       try {
         const share = this.#shareOf(target)
@@ -139,6 +149,7 @@ class Search {
     if (error !== undefined && error.error !== 'NOT_LEADER_OR_FOLLOWER') throw error
     const share = this.#asked.shareOf(target.topicId, target.partition)
     if (share === target.share) return share
+    if (target.share === undefined) this.#firstLooks += 1
     share.confirm()
     this.#session.watch(target, share)
     return share

@@ -96,12 +96,17 @@ async function produce(
 }
 
 /** Opens a session on a connection of its own, without any client's renewals and goodbyes. */
-async function openSession({ name }: Queue, memberId: string, maxWaitMs = 5000) {
+async function openSession({ name }: Queue, memberId: string, maxWaitMs = 5000, minBytes = 1) {
   const socket = await TestClient.connect(brokers.address(1))
   sockets.push(socket)
-  const { topicId } = (await admin.metadata([name])).topics[0]!
-  const topics = [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches: [] }] }]
-  const limits = { maxWaitMs, minBytes: 1, maxRecords: 10, batchSize: 10 }
+  const { topicId, partitions } = (await admin.metadata([name])).topics[0]!
+  const topics = [
+    {
+      topicId,
+      partitions: partitions.map((_, partitionIndex) => ({ partitionIndex, acknowledgementBatches: [] })),
+    },
+  ]
+  const limits = { maxWaitMs, minBytes, maxRecords: 10, batchSize: 10 }
   const response = await socket.request(ShareFetch, 2, {
     groupId: name,
     memberId,
@@ -433,6 +438,21 @@ test('a session beyond the limit is refused until another one ends', async () =>
   sockets.forEach((socket) => socket.close())
   await waitUntil(async () => (await open('d')) === 'NONE', 'the session opens')
 })
+
+test.each([1, 10])(
+  'the first fetch of a session gets a record from the last of many partitions, with minBytes %d',
+  async (minBytes) => {
+    const queue = await queueOf([])
+    await createPartitions(admin, [{ name: queue.name, count: 450 }])
+    await client.waitUntilServed(queue.name)
+    await client.write(queue.name, 449, ['last'])
+    await startAt(queue, 0)
+    const { responses } = await openSession(queue, 'member', 30_000, minBytes)
+    expect(
+      responses[0]!.partitions.filter(({ acquiredRecords }) => acquiredRecords.length > 0),
+    ).toMatchObject([{ partitionIndex: 449 }])
+  },
+)
 
 test('a member beyond its quota pauses, and that does not count as a delivery', async () => {
   const queue = await queueOf(['x'.repeat(50_000)])
