@@ -14,6 +14,7 @@ export const shareAcknowledge: Handler<typeof ShareAcknowledge> = async (request
   const session = sessions.next(asked.groupId, asked.memberId, epoch)
   if (request.isStopping) context.shares.interrupt(asked.groupId, asked.memberId)
   const acknowledged = asked.acknowledge()
+  if (asked.isLong) await acknowledged
   if (epoch === CLOSE_SESSION) sessions.end(session)
   await acknowledged
   return {

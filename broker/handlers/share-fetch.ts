@@ -22,6 +22,7 @@ export const shareFetch: Handler<typeof ShareFetch> = async (request, context) =
   if (request.shareSessionEpoch === OPEN_SESSION)
     for (const { topicId, partition } of session.partitions.values()) asked.outcomeOf(topicId, partition)
   const acknowledged = asked.acknowledge()
+  if (asked.isLong) await acknowledged
   if (request.shareSessionEpoch === CLOSE_SESSION) context.shares.sessions.end(session)
   const throttleTimeMs = request.maxRecords > 0 ? await deliver(request, asked, session, context) : 0
   await acknowledged

@@ -8,7 +8,7 @@ import { partitionKey, ShareSession } from './share-session.ts'
 
 /** In all sessions together. That is about 50 MB. */
 const MAX_PARTITIONS = 250_000
-/** A request goes through the partitions of its session in one turn of the event loop. */
+/** A fetch may look at all partitions of its session in one turn of the event loop. */
 export const MAX_SESSION_PARTITIONS = 2000
 const MAX_EPOCH = 2 ** 31 - 1
 

@@ -11,6 +11,7 @@ import { MAX_SESSION_PARTITIONS } from '../../coordinator/shares/share-sessions.
 import type { RequestContext } from '../context.ts'
 import { toKafkaError } from './each-partition.ts'
 import { leaderEndpoints, leaderHint, type LeaderHint } from './leader-hint.ts'
+import { ANSWERS_PER_TURN, visitEach } from './long-lists.ts'
 import { demand } from './rights.ts'
 
 type Request = Omit<RequestOf<typeof ShareAcknowledge>, 'isStopping'>
@@ -34,6 +35,9 @@ export function checkMemberId(memberId: string | null): asserts memberId is stri
 export class ShareRequest {
   readonly groupId: string
   readonly memberId: string
+  /** Whether `acknowledge` takes several turns. The session must not end before them, because that releases its records. */
+  readonly isLong: boolean
+  readonly #acknowledged: { topicId: string; partitionIndex: number; batches: readonly Acknowledgement[] }[]
   readonly #request: Request
   readonly #context: RequestContext
   readonly #outcomes = new Map<string, ShareOutcome>()
@@ -52,6 +56,12 @@ export class ShareRequest {
       )
     this.groupId = groupId
     this.memberId = memberId
+    this.#acknowledged = request.topics.flatMap(({ topicId, partitions }) =>
+      partitions
+        .filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
+        .map(({ partitionIndex, acknowledgementBatches: batches }) => ({ topicId, partitionIndex, batches })),
+    )
+    this.isLong = this.#acknowledged.length > ANSWERS_PER_TURN
     this.#request = request
     this.#context = context
   }
@@ -72,19 +82,14 @@ export class ShareRequest {
     return shares.of(this.groupId, replicas.leader(topic, partition))
   }
 
-  /** Applies the acknowledgements before it first waits. Resolves when each partition's are stored or have failed. */
+  /** Applies the acknowledgements before it first waits, unless `isLong`. Resolves when each partition's are stored or have failed. */
   async acknowledge(): Promise<void> {
-    await Promise.all(
-      this.#request.topics.flatMap(({ topicId, partitions }) =>
-        partitions
-          .filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
-          .map(async ({ partitionIndex, acknowledgementBatches }) => {
-            const outcome = this.outcomeOf(topicId, partitionIndex)
-            const error = await this.#acknowledge(outcome, acknowledgementBatches)
-            outcome.acknowledgeError ??= error
-          }),
-      ),
-    )
+    const writes: Promise<unknown>[] = []
+    await visitEach(this.#acknowledged, ({ topicId, partitionIndex, batches }) => {
+      const outcome = this.outcomeOf(topicId, partitionIndex)
+      writes.push(this.#acknowledge(outcome, batches).then((error) => (outcome.acknowledgeError ??= error)))
+    })
+    await Promise.all(writes)
   }
 
   async #acknowledge(

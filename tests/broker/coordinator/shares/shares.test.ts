@@ -15,11 +15,12 @@ import { createPartitions } from '../../../../client/admin/topic-changes.ts'
 import { Cluster } from '../../../../client/cluster.ts'
 import { Producer } from '../../../../client/producer/producer.ts'
 import { Produce } from '../../../../common/protocol/apis/produce.ts'
+import { ShareAcknowledge } from '../../../../common/protocol/apis/share-acknowledge.ts'
 import { ShareFetch } from '../../../../common/protocol/apis/share-fetch.ts'
 import { ShareGroupHeartbeat } from '../../../../common/protocol/apis/share-group-heartbeat.ts'
 import { errorName } from '../../../../common/protocol/errors.ts'
 import { encodeBatch } from '../../../../common/protocol/record-codec.ts'
-import { DEAD_LETTER_HEADERS } from '../../../../common/share-groups.ts'
+import { ACKNOWLEDGE, CLOSE_SESSION, DEAD_LETTER_HEADERS } from '../../../../common/share-groups.ts'
 import { InProcessCluster } from '../../../support/in-process-cluster.ts'
 import { logBytes } from '../../../support/log-bytes.ts'
 import { configure, Queue, valuesOf } from '../../../support/queue.ts'
@@ -453,6 +454,35 @@ test.each([1, 10])(
     ).toMatchObject([{ partitionIndex: 449 }])
   },
 )
+
+test.each([
+  ['ShareAcknowledge', ShareAcknowledge],
+  ['ShareFetch', ShareFetch],
+])('a long %s that closes its session applies all its acknowledgements first', async (_name, api) => {
+  const values = Array.from({ length: 600 }, String)
+  const queue = await queueOf(values)
+  await startAt(queue, 0)
+  const { socket, responses, acquiredRecords } = await openSession(queue, 'member')
+  expect(acquiredRecords).toMatchObject([{ firstOffset: 0, lastOffset: 599 }])
+  const partitions = values.map((_, offset) => ({
+    partitionIndex: 0,
+    acknowledgementBatches: [
+      { firstOffset: offset, lastOffset: offset, acknowledgeTypes: [ACKNOWLEDGE.accept] },
+    ],
+  }))
+  await socket.request(api as typeof ShareFetch, 2, {
+    groupId: queue.name,
+    memberId: 'member',
+    shareSessionEpoch: CLOSE_SESSION,
+    maxWaitMs: 0,
+    minBytes: 0,
+    maxRecords: 0,
+    batchSize: 0,
+    topics: [{ topicId: responses[0]!.topicId, partitions }],
+    forgottenTopicsData: [],
+  })
+  expect(await listShareGroupOffsets(admin, queue.name)).toMatchObject([{ startOffset: 600 }])
+})
 
 test('a member beyond its quota pauses, and that does not count as a delivery', async () => {
   const queue = await queueOf(['x'.repeat(50_000)])
