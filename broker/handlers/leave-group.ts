@@ -5,7 +5,9 @@
  */
 import type { LeaveGroup } from '../../common/protocol/apis/leave-group.ts'
 import { errorCode } from '../../common/protocol/errors.ts'
+import { inTurns } from '../../common/runtime/event-loop.ts'
 import type { ErrorResponse, Handler } from './context.ts'
+import { ANSWERS_PER_TURN } from './support/long-lists.ts'
 import { demand } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_BATCHES = 3
@@ -20,7 +22,7 @@ export const leaveGroup: Handler<typeof LeaveGroup> = async (request, context) =
   })
   return {
     errorCode: isBatch ? 0 : errorCode(members[0]!.error),
-    members: members.map(({ memberId, instanceId, error }) => ({
+    members: await inTurns(members, ANSWERS_PER_TURN, ({ memberId, instanceId, error }) => ({
       memberId,
       groupInstanceId: instanceId,
       errorCode: errorCode(error),

@@ -5,6 +5,7 @@
 import type { SyncGroup } from '../../common/protocol/apis/sync-group.ts'
 import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
 import type { ErrorResponse, Handler } from './context.ts'
+import { visitEach } from './support/long-lists.ts'
 import { demand } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_PROTOCOL = 5
@@ -16,9 +17,8 @@ export const syncGroup: Handler<typeof SyncGroup> = async (request, context) => 
   }
   demand(context, 'read', 'Group', groupId)
   // Copied, because the group needs the assignments longer than the request's frame exists.
-  const assignments = new Map(
-    request.assignments.map((each) => [each.memberId, Buffer.from(each.assignment)]),
-  )
+  const assignments = new Map<string, Buffer>()
+  await visitEach(request.assignments, (each) => assignments.set(each.memberId, Buffer.from(each.assignment)))
   const reply = await context.groups.ask<'sync'>(
     groupId,
     {
