@@ -13,6 +13,7 @@ import { describeWith } from '../../../support/requires.ts'
 import { tempFolder } from '../../../support/temp-folder.ts'
 import { waitUntil } from '../../../support/wait-until.ts'
 import { driftCases } from './drift-cases.ts'
+import { newTableCases } from './new-table-cases.ts'
 import { defaultCases } from './default-cases.ts'
 import { connectorOf } from './scenario.ts'
 import { Task } from './task.ts'
@@ -91,6 +92,7 @@ await describeWith(postgres, 'change capture', (programs) => {
 
   driftCases(() => server)
   defaultCases(() => server)
+  newTableCases(() => server)
 
   test('a server on another machine must show a trusted certificate, and both advices connect', async () => {
     const remote = { 'database.hostname': REMOTE }

@@ -1,115 +1,26 @@
 /** What the task does when nothing but the database is named. */
-import { jest } from '@jest/globals'
-import type { Client } from 'pg'
-
 import { INEXACT } from '../../../../common/change-headers.ts'
-import { Session } from '../../../../connect/connectors/postgres/session.ts'
 import { snapshotRequests } from '../../../../connect/connectors/postgres/table-states.ts'
-import type { Fields, Position, SourceRecord } from '../../../../connect/plugin/data.ts'
+import type { Fields } from '../../../../connect/plugin/data.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
 import type { PostgresServer } from '../../../support/postgres.ts'
-import { randomFrom } from '../../../support/seeded-random.ts'
-import { isSoak, SEED } from '../../../support/soak.ts'
-import { waitUntil } from '../../../support/wait-until.ts'
-import { connectorOf } from './scenario.ts'
-import { TableHistory, Writer } from './table-history.ts'
-import { Task } from './task.ts'
+import { defaultScene, flagsOf, KEYLESS, ONLY_U, shortOf, X, Y } from './default-scene.ts'
+import type { Task } from './task.ts'
 
-const [X, Y] = ['x'.repeat(3000), 'y'.repeat(3000)]
 const LARGE = `ALTER TABLE t ADD body text; ALTER TABLE t ALTER body SET STORAGE EXTERNAL; UPDATE t SET body = '${X}'`
-const flagsOf = (task: Task): string => [...task.context.flags.values()].join('\n')
-const shortOf = (events: string[]): string[] => events.map((event) => event.replace(X, 'X').replace(Y, 'Y'))
 /** The fields that each event names as inexact. */
 const marksOf = ({ records }: Task): unknown[] =>
   records.map(({ headers }) => headers?.find(({ key }) => key === INEXACT)?.value)
 /** More changes than one batch has. */
 const FILLER = 'INSERT INTO other SELECT generate_series(1, 3000)'
-const KEYED = 'CREATE TABLE u (id int PRIMARY KEY, n int)'
-const KEYLESS = 'CREATE TABLE u (id int, n int); ALTER TABLE u REPLICA IDENTITY FULL'
-const PARTED = `${KEYED} PARTITION BY HASH (id); CREATE TABLE u0 PARTITION OF u FOR VALUES WITH (MODULUS 2, REMAINDER 0);
-  CREATE TABLE u1 PARTITION OF u FOR VALUES WITH (MODULUS 2, REMAINDER 1)`
-const TAKE_SLOTS = `SELECT pg_create_physical_replication_slot('taken' || n, false, true)
-  FROM generate_series(1, current_setting('max_replication_slots')::int - (SELECT count(*) FROM pg_replication_slots)) n`
-const ONLY_U = { 'table.include.list': 'public.t,public.u', 'publish.via.partition.root': 'true' }
-const eventsOfU = ({ events, records }: Task): string[] =>
-  events.filter((_, at) => records[at]!.topic.endsWith('.u'))
-const asideOf = ({ context }: Task): string[] =>
-  context.aside.map(({ topic, value }) => {
-    const { op, before, after } = value as Fields
-    return `${topic.split('.').at(-1)} ${op as string} ${JSON.stringify(after ?? before)}`
-  })
 
 export function defaultCases(serverOf: () => PostgresServer): void {
   describe('by default', () => {
-    let db: Client
-    let name: string
-    let count = 0
-    const tasks: Task[] = []
-
-    const start = (more: Properties = {}, stored: readonly Position[] = []): Task => {
-      const usual = { 'database.dbname': name, 'table.poll.interval.ms': '0' }
-      tasks.push(new Task(connectorOf(serverOf(), name, { ...usual, ...more }), stored))
-      return tasks.at(-1)!
-    }
-    const stop = async (task: Task): Promise<Position[]> => {
-      await task.stop()
-      const active = `SELECT FROM pg_replication_slots WHERE active AND slot_name = '${name}'`
-      await waitUntil(async () => (await db.query(active)).rowCount === 0, 'the slot is free')
-      return task.positions
-    }
-    /** Runs the SQL between the first snapshot and the next task. */
-    const after = async (sql: string, more: Properties = {}): Promise<Task> => {
-      const stored = await stop(await start(more).streaming())
-      await db.query(sql)
-      return start(more, stored)
-    }
-    const published = async (): Promise<string[]> =>
-      (
-        await db.query<{ it: string }>('SELECT tablename AS it FROM pg_publication_tables ORDER BY 1')
-      ).rows.map(({ it }) => it)
-
-    /** Reads until the task has all that is committed, and owes the table u nothing. */
-    const caughtUp = async (task: Task): Promise<string[]> => {
-      await task.until(() => hasRead(task, 'public.u'))
-      await pass(task)
-      await task.until(() => hasRead(task, 'public.u'))
-      return eventsOfU(task)
-    }
-    /** Reads until the stream has passed all that is committed. */
-    const pass = async (task: Task): Promise<void> => {
-      const { rows } = await db.query<{ n: number }>('UPDATE t SET n = n + 1 RETURNING n')
-      const isMark = ({ topic, value }: SourceRecord): boolean =>
-        topic.endsWith('.t') && ((value as Fields)['after'] as Fields)['n'] === rows[0]!.n
-      await task.until(() => task.records.findLast(isMark))
-    }
-
-    /** Reads until the slot need not hold what is committed. */
-    const released = async (task: Task): Promise<void> => {
-      const { rows } = await db.query<{ lsn: number }>(`SELECT (pg_current_wal_lsn() - '0/0')::float8 AS lsn`)
-      await task.until(() => Number(task.position?.offset['hold_lsn']) >= rows[0]!.lsn)
-    }
-
-    beforeEach(async () => {
-      name = `plain${(count += 1)}`
-      await serverOf().query(`CREATE DATABASE ${name}`)
-      db = await serverOf().connect(name)
-      await db.query('CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 5)')
-    })
-    afterEach(async () => {
-      for (const task of tasks.splice(0)) await task.stop()
-      await db.end()
-      const drop = `SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE database = '${name}'`
-      await waitUntil(
-        () =>
-          serverOf()
-            .query(drop)
-            .then(Boolean, () => false),
-        'the slots are dropped',
-      )
-    })
+    const scene = defaultScene(serverOf)
+    const { start, stop, after, published, caughtUp, tasks } = scene
 
     test('an update has its large value', async () => {
-      await db.query(LARGE)
+      await scene.db.query(LARGE)
       const task = await after('UPDATE t SET n = 6')
       expect([shortOf(await task.take(1)), marksOf(task)]).toEqual([['u 1,6,X'], [undefined]])
     })
@@ -119,13 +30,13 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       ['the same transaction', `UPDATE t SET n = 6; ${FILLER}; UPDATE t SET body = '${Y}'`],
       ['a migration', `UPDATE t SET n = 6; ALTER TABLE t ALTER body TYPE text USING '${Y}'`],
     ])('an update says that its large value is inexact, if %s has replaced it unseen', async (_, sql) => {
-      await db.query(`${LARGE}; CREATE TABLE other (id int PRIMARY KEY)`)
+      await scene.db.query(`${LARGE}; CREATE TABLE other (id int PRIMARY KEY)`)
       const task = await after(sql)
       expect([shortOf(await task.take(1))[0], marksOf(task)[0]]).toEqual(['u 1,6,Y', '["body"]'])
     })
 
     test('an inexact value is not passed on to the next update as an exact one', async () => {
-      await db.query(`${LARGE}; CREATE TABLE other (id int PRIMARY KEY)`)
+      await scene.db.query(`${LARGE}; CREATE TABLE other (id int PRIMARY KEY)`)
       const task = await after(
         `UPDATE t SET n = 6; COMMIT; UPDATE t SET n = 7; COMMIT; ${FILLER}; COMMIT; UPDATE t SET body = '${Y}'; COMMIT; UPDATE t SET n = 8`,
       )
@@ -139,7 +50,7 @@ export function defaultCases(serverOf: () => PostgresServer): void {
     })
 
     test('an update does not get the large value of the row that takes its key', async () => {
-      await db.query(`${LARGE}; INSERT INTO t VALUES (2, 0, '${Y}')`)
+      await scene.db.query(`${LARGE}; INSERT INTO t VALUES (2, 0, '${Y}')`)
       const task = await after(
         'UPDATE t SET n = 6 WHERE id = 1; DELETE FROM t WHERE id = 1; UPDATE t SET id = 1',
       )
@@ -148,21 +59,21 @@ export function defaultCases(serverOf: () => PostgresServer): void {
     })
 
     test('the updates of a transaction that is longer than a batch are exact', async () => {
-      await db.query(`${LARGE}; INSERT INTO t SELECT generate_series(2, 300), 0, '${X}'`)
+      await scene.db.query(`${LARGE}; INSERT INTO t SELECT generate_series(2, 300), 0, '${X}'`)
       const task = await after('UPDATE t SET n = 6')
       await task.take(300)
       expect(new Set(marksOf(task))).toEqual(new Set([undefined]))
     })
 
     test('a user with a grant for single columns gets the large value, as an inexact one', async () => {
-      await db.query(`${LARGE}; CREATE USER ${name} REPLICATION PASSWORD '${serverOf().password}';
-        GRANT SELECT (id, n, body) ON t TO ${name}; CREATE PUBLICATION ${name} FOR TABLE t`)
-      const task = await after('UPDATE t SET n = 6', { 'database.user': name })
+      await scene.db.query(`${LARGE}; CREATE USER ${scene.name} REPLICATION PASSWORD '${serverOf().password}';
+        GRANT SELECT (id, n, body) ON t TO ${scene.name}; CREATE PUBLICATION ${scene.name} FOR TABLE t`)
+      const task = await after('UPDATE t SET n = 6', { 'database.user': scene.name })
       expect([shortOf(await task.take(1)), marksOf(task)]).toEqual([['u 1,6,X'], ['["body"]']])
     })
 
     test('a generated column is inexact only if its row has changed again', async () => {
-      await db.query('ALTER TABLE t ADD g int GENERATED ALWAYS AS (2 * n) STORED')
+      await scene.db.query('ALTER TABLE t ADD g int GENERATED ALWAYS AS (2 * n) STORED')
       const task = await after(
         'UPDATE t SET n = 6; UPDATE t SET n = 7; INSERT INTO t VALUES (2, 7); DELETE FROM t WHERE id = 2',
       )
@@ -171,7 +82,7 @@ export function defaultCases(serverOf: () => PostgresServer): void {
     })
 
     test('a numeric keeps its trailing zeros, and a key its bytes', async () => {
-      await db.query(
+      await scene.db.query(
         `DROP TABLE t; CREATE TABLE t (id numeric PRIMARY KEY, d numeric, a numeric[]); INSERT INTO t VALUES (1.50, 2.500, '{3.0}')`,
       )
       const { key, value } = (await start().streaming()).records[0]!
@@ -182,7 +93,7 @@ export function defaultCases(serverOf: () => PostgresServer): void {
     })
 
     test('a short-lived row has the large value of each moment', async () => {
-      await db.query(LARGE)
+      await scene.db.query(LARGE)
       const task =
         await after(`UPDATE t SET n = 6; INSERT INTO t VALUES (2, 0, '${X}'); UPDATE t SET n = 1 WHERE id = 2;
         UPDATE t SET id = 3 WHERE id = 2; UPDATE t SET body = '${Y}' WHERE id = 3; UPDATE t SET n = 2 WHERE id = 3; DELETE FROM t WHERE id = 3`)
@@ -194,21 +105,21 @@ export function defaultCases(serverOf: () => PostgresServer): void {
     })
 
     test('an update never gets the large value of a later one', async () => {
-      await db.query(LARGE)
+      await scene.db.query(LARGE)
       const task = await after(`UPDATE t SET n = 6; UPDATE t SET n = 7, body = '${Y}'; UPDATE t SET n = 8`)
       expect(shortOf(await task.take(2))).toEqual(['u 1,7,Y', 'u 1,8,Y'])
       expect(flagsOf(task)).toMatch(/lacks an update of public.t.*REPLICA IDENTITY FULL/)
     })
 
     test('a remembered value does not outlast a migration', async () => {
-      await db.query(LARGE)
+      await scene.db.query(LARGE)
       const task = await after(`UPDATE t SET body = '${X}'; ALTER TABLE t ALTER body TYPE text USING '${Y}';
         ALTER TABLE t ALTER body SET STORAGE EXTERNAL; UPDATE t SET n = 6`)
       expect(shortOf(await task.take(2)).slice(0, 2)).toEqual(['u 1,5,X', 'u 1,6,Y'])
     })
 
     test('an update whose large value is gone gets no event, and its transaction does not count it', async () => {
-      await db.query(LARGE)
+      await scene.db.query(LARGE)
       const task = await after('UPDATE t SET n = 6; UPDATE t SET id = 2; DELETE FROM t', {
         'provide.transaction.metadata': 'true',
       })
@@ -221,10 +132,10 @@ export function defaultCases(serverOf: () => PostgresServer): void {
     })
 
     test('a user who may not read a large value stops the task, and both advices deliver the update', async () => {
-      await db.query(
-        `${LARGE}; CREATE USER ${name} REPLICATION PASSWORD '${serverOf().password}'; CREATE PUBLICATION ${name} FOR TABLE t`,
+      await scene.db.query(
+        `${LARGE}; CREATE USER ${scene.name} REPLICATION PASSWORD '${serverOf().password}'; CREATE PUBLICATION ${scene.name} FOR TABLE t`,
       )
-      const more = { 'database.user': name, 'snapshot.mode': 'no_data' }
+      const more = { 'database.user': scene.name, 'snapshot.mode': 'no_data' }
       const failed = await after('UPDATE t SET n = 6', more)
       const [, key, value] = /Grant that user SELECT.* set (\S+)=(\w+)/.exec(
         await failed.take(1).then(String, String),
@@ -233,12 +144,12 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       const warning = start({ ...more, [key!]: value! }, stored)
       expect(await warning.take(1)).toEqual(['u 1,6,__debezium_unavailable_value'])
       await stop(warning)
-      await db.query(`GRANT SELECT ON t TO ${name}`)
+      await scene.db.query(`GRANT SELECT ON t TO ${scene.name}`)
       expect(shortOf(await start(more, stored).take(1))).toEqual(['u 1,6,X'])
     })
 
     test('a generated column is read, and never has a placeholder', async () => {
-      await db.query('ALTER TABLE t ADD g text GENERATED ALWAYS AS (n::text) STORED')
+      await scene.db.query('ALTER TABLE t ADD g text GENERATED ALWAYS AS (n::text) STORED')
       const task = await after('UPDATE t SET n = 6; INSERT INTO t VALUES (2, 7); DELETE FROM t WHERE id = 2')
       expect(await task.take(4)).toEqual(['u 1,6,6', 'c 2,7,null', 'd 2,null,null', 'tombstone'])
     })
@@ -252,10 +163,11 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       ],
       [{ 'column.mask.with.2.chars': 'public.t.mail', 'column.include.list': '.*' }, '1,5,**,ann,10'],
     ])('a generated column does not reveal a hidden one, with %j', async (more, row) => {
-      await db.query(`ALTER TABLE t ADD mail text DEFAULT 'Ann', ADD low text GENERATED ALWAYS AS (lower(mail)) STORED,
+      await scene.db
+        .query(`ALTER TABLE t ADD mail text DEFAULT 'Ann', ADD low text GENERATED ALWAYS AS (lower(mail)) STORED,
         ADD twice int GENERATED ALWAYS AS (2 * n) STORED`)
       const task = await start(more).streaming()
-      await db.query('UPDATE t SET n = 5')
+      await scene.db.query('UPDATE t SET n = 5')
       expect(await task.take(2)).toEqual([`r ${row}`, `u ${row}`])
     })
 
@@ -276,14 +188,14 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       ['ALTER TABLE t DROP CONSTRAINT t_pkey, REPLICA IDENTITY FULL', {}],
       ['SELECT', { 'snapshot.mode': 'no_data' }],
     ])('no rows are repeated without a key or without snapshots: %s %j', async (sql, more) => {
-      await db.query(sql)
+      await scene.db.query(sql)
       const task = await (await after('ALTER TABLE t ADD s int DEFAULT 3', more)).streaming()
       expect(flagsOf(task)).toContain('has other values in s')
       expect(task.positions.filter(({ offset }) => offset['read'])).toEqual([])
     })
 
     test('a table that is created again, and has left your publication, gets a warning', async () => {
-      await db.query('CREATE PUBLICATION own FOR TABLE t')
+      await scene.db.query('CREATE PUBLICATION own FOR TABLE t')
       const task = await (
         await after('DROP TABLE t; CREATE TABLE t (id int PRIMARY KEY)', { 'publication.name': 'own' })
       ).streaming()
@@ -291,18 +203,19 @@ export function defaultCases(serverOf: () => PostgresServer): void {
     })
 
     test('the advice for a table outside of your publication also grants what its snapshot needs', async () => {
-      await db.query(`CREATE USER ${name} REPLICATION PASSWORD '${serverOf().password}'; GRANT SELECT ON t TO ${name};
+      await scene.db
+        .query(`CREATE USER ${scene.name} REPLICATION PASSWORD '${serverOf().password}'; GRANT SELECT ON t TO ${scene.name};
         CREATE PUBLICATION own FOR TABLE t`)
       const keys = {
         'publication.name': 'own',
-        'database.user': name,
+        'database.user': scene.name,
         'table.include.list': 'public.t,public.u',
       }
       const task = await (await after('CREATE TABLE u (id int PRIMARY KEY)', keys)).streaming()
-      await db.query(/run: (GRANT .*?ADD TABLE "public"."u")/.exec(flagsOf(task))![1]!)
-      expect((await db.query(`SELECT has_table_privilege('${name}', 'u', 'SELECT') AS is`)).rows).toEqual([
-        { is: true },
-      ])
+      await scene.db.query(/run: (GRANT .*?ADD TABLE "public"."u")/.exec(flagsOf(task))![1]!)
+      expect(
+        (await scene.db.query(`SELECT has_table_privilege('${scene.name}', 'u', 'SELECT') AS is`)).rows,
+      ).toEqual([{ is: true }])
     })
 
     test('a task that stops among the deletes of a TRUNCATE leaves it to the next one', async () => {
@@ -329,7 +242,7 @@ export function defaultCases(serverOf: () => PostgresServer): void {
     ])('capture continues after %s', async (sql, words) => {
       const task = await after(`${sql}; INSERT INTO t VALUES (2, 0)`)
       await task.until(() => task.events.includes('c 2,0'))
-      await db.query('INSERT INTO t VALUES (3, 0)')
+      await scene.db.query('INSERT INTO t VALUES (3, 0)')
       await task.until(() => task.events.includes('c 3,0'))
       expect(flagsOf(task)).toContain(words)
     })
@@ -343,7 +256,7 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       ['varbit', '0010'],
       ['timetz', '10:00:00+02'],
     ])('a %s of %s stops the task, and the advice delivers it', async (type, text) => {
-      await db.query(`ALTER TABLE t ADD v ${type}`)
+      await scene.db.query(`ALTER TABLE t ADD v ${type}`)
       const failed = await after(`UPDATE t SET v = '${text}'`)
       const [, key, value] = /public.t.v does not fit.* as text.*? set (\S+)=(\S+)\. /.exec(
         await failed.take(1).then(String, String),
@@ -353,7 +266,7 @@ export function defaultCases(serverOf: () => PostgresServer): void {
     })
 
     test('exact values keep the types of their fields, and an unknown type is text', async () => {
-      await db.query(
+      await scene.db.query(
         `ALTER TABLE t ADD i interval DEFAULT '1 day 1 minute', ADD z timetz DEFAULT '10:00+00', ADD c circle DEFAULT '<(0,0),1>'`,
       )
       expect(await start().take(1)).toEqual(['r 1,5,86460000000,10:00:00Z,<(0,0),1>'])
@@ -364,18 +277,19 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       { 'table.include.list': 'public.t' },
       { 'publication.autocreate.mode': 'filtered' },
     ])('the database refuses no update of a table without a key, with %j', async (more) => {
-      await db.query(`CREATE TABLE log AS SELECT 1 AS n; CREATE TABLE p (n int) PARTITION BY LIST (n); ALTER TABLE p REPLICA IDENTITY FULL;
+      await scene.db
+        .query(`CREATE TABLE log AS SELECT 1 AS n; CREATE TABLE p (n int) PARTITION BY LIST (n); ALTER TABLE p REPLICA IDENTITY FULL;
           CREATE TABLE p1 PARTITION OF p DEFAULT; INSERT INTO p VALUES (1)`)
       const task = await start(more).streaming()
-      await db.query('UPDATE log SET n = 2; UPDATE p SET n = 2')
+      await scene.db.query('UPDATE log SET n = 2; UPDATE p SET n = 2')
       expect(await published()).toEqual(['t'])
       expect(flagsOf(task).includes('no changes of public.log')).toBe(!more['table.include.list'])
     })
 
     test('a table without a key is captured after its advice', async () => {
-      await db.query('CREATE TABLE u AS SELECT 6 AS n')
+      await scene.db.query('CREATE TABLE u AS SELECT 6 AS n')
       const task = await start().streaming()
-      await db.query(`INSERT INTO u VALUES (7); ${/run: (.*)/.exec(flagsOf(task))![1]}`)
+      await scene.db.query(`INSERT INTO u VALUES (7); ${/run: (.*)/.exec(flagsOf(task))![1]}`)
       expect([await caughtUp(task), flagsOf(task)]).toEqual([['r 6', 'r 7'], ''])
     })
 
@@ -384,23 +298,25 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       `CREATE TABLE next AS TABLE u; ALTER TABLE next REPLICA IDENTITY FULL; DROP TABLE u; ALTER TABLE next RENAME TO u`,
       'ALTER PUBLICATION NAME DROP TABLE u',
     ])('neither the task nor its advice doubles the rows of a table without a key after %s', async (sql) => {
-      await db.query(`${KEYLESS}; INSERT INTO u VALUES (1, 1)`)
-      const task = await after(sql.replace('ON NAME', `ON ${name}`), ONLY_U)
+      await scene.db.query(`${KEYLESS}; INSERT INTO u VALUES (1, 1)`)
+      const task = await after(sql.replace('ON NAME', `ON ${scene.name}`), ONLY_U)
       expect(await caughtUp(task)).toEqual([])
       expect(flagsOf(task)).toMatch(/a second time.*\/confirm\?table=public\.u.*empty the copies/)
       const stored = await stop(task)
       const request = { tables: ['public.u'], areConfirmed: true, areEmptied: false } as const
       const next = start(ONLY_U, [...stored, ...snapshotRequests(task.context.settings, stored, request)])
-      await db.query('INSERT INTO u VALUES (2, 2)')
+      await scene.db.query('INSERT INTO u VALUES (2, 2)')
       expect([await caughtUp(next), flagsOf(next)]).toEqual([['c 2,2'], ''])
     })
 
     test('a key keeps the type that it had as long as its value fits, also after a restart', async () => {
-      await db.query('CREATE TABLE u (id smallserial PRIMARY KEY); INSERT INTO u VALUES (1)')
+      await scene.db.query('CREATE TABLE u (id smallserial PRIMARY KEY); INSERT INTO u VALUES (1)')
       const first = await after(`ALTER TABLE u ALTER id TYPE int; INSERT INTO u VALUES (40000)`)
       await caughtUp(first)
-      await db.query('ALTER TABLE u ALTER id TYPE bigint; INSERT INTO u VALUES (9007199254740993), (-2)')
-      await db.query('UPDATE u SET id = id WHERE id IN (1, 40000)')
+      await scene.db.query(
+        'ALTER TABLE u ALTER id TYPE bigint; INSERT INTO u VALUES (9007199254740993), (-2)',
+      )
+      await scene.db.query('UPDATE u SET id = id WHERE id IN (1, 40000)')
       const second = start({}, await stop(first))
       await caughtUp(second)
       const schemas = tasks
@@ -415,286 +331,18 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       expect([flagsOf(first), flagsOf(second)]).toEqual(['', ''])
     })
 
-    test.each(['initial', 'no_data'])('a new table has all its rows, with snapshot.mode=%s', async (mode) => {
-      await db.query('DROP TABLE t')
-      const task = await after('CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (2)', {
-        'snapshot.mode': mode,
-      })
-      expect([await task.take(1), flagsOf(task)]).toEqual([['c 2'], ''])
-    })
-
-    test('each row of a new table has an event, whoever publishes it', async () => {
-      const rows = (table: string): string =>
-        `INSERT INTO ${table} VALUES (7), (8); DELETE FROM ${table} WHERE id = 7`
-      const stored = await stop(await start().streaming())
-      await db.query(`CREATE TABLE late (id int PRIMARY KEY); ${rows('late')};
-        CREATE TABLE early (id int PRIMARY KEY); ALTER PUBLICATION ${name} ADD TABLE early; ${rows('early')}`)
-      const task = start({}, stored)
-      await task.take(8)
-      const eventsOf = (table: string): string[] =>
-        task.events.filter((_, at) => task.records[at]!.topic.endsWith(table))
-      expect([eventsOf('late'), eventsOf('early')]).toEqual([
-        ['c 7', 'c 8', 'd 7', 'tombstone'],
-        ['c 7', 'c 8', 'd 7', 'tombstone'],
-      ])
-    })
-
-    test.each(Array.from({ length: isSoak ? 36 : 6 }, (_, at) => SEED + at))(
-      'a new table has exactly the events of its history, with seed %i',
-      async (seed) => {
-        const create = [KEYED, KEYLESS, PARTED][seed % 3]!
-        const history = new TableHistory(randomFrom(seed), create !== KEYLESS)
-        const sessions = [await serverOf().connect(name), await serverOf().connect(name)]
-        const [quick, slow] = sessions.map((session) => new Writer(session, history)) as [Writer, Writer]
-        const seen: string[] = []
-        let task = start(ONLY_U, await stop(await start(ONLY_U).streaming()))
-        try {
-          if (seed % 2)
-            await db.query(`${create}; INSERT INTO u VALUES (-1), (-2); DELETE FROM u WHERE id = -1`)
-          await quick.begin(seed % 2 ? `DROP TABLE u; ${create}` : `SAVEPOINT own; ${create}; RELEASE own`)
-          await quick.write(300)
-          await quick.commit()
-          for (let step = 0; step < 12; step += 1) {
-            await slow.write(1 + history.below(3))
-            await quick.write(1 + history.below(30))
-            await quick.commit()
-            if (history.below(3) === 0) await slow.commit()
-            const kind = history.below(3)
-            if (kind === 0) continue
-            // One batch, which may end among the early events.
-            const { position } = task
-            await (kind === 1 ? pass(task) : task.until(() => task.position !== position))
-            if (kind === 1) continue
-            seen.push(...eventsOfU(task))
-            task = start(ONLY_U, await stop(task))
-          }
-          await slow.commit()
-          const events = [...seen, ...(await caughtUp(task))]
-          // One of the tasks reports the changes of the former table.
-          const flags = seed % 2 ? flagsOf(task).replace(/The new table .* creates it\./, '') : flagsOf(task)
-          expect([events, flags]).toEqual([history.events, ''])
-        } finally {
-          for (const session of sessions) await session.end()
-        }
-      },
-      60_000,
-    )
-
-    test('each of very many early rows has its insert', async () => {
-      const task = await after(`${KEYED}; COMMIT; INSERT INTO u SELECT generate_series(1, 100100)`)
-      await task.until(() => task.records.length > 0)
-      await db.query('DELETE FROM u WHERE id = 100100')
-      const events = await caughtUp(task)
-      expect([events.length, events.slice(-3)]).toEqual([
-        100_102,
-        ['c 100100,null', 'd 100100,null', 'tombstone'],
-      ])
-      const times = task.records.slice(0, 100_100).map(({ value }) => Object(value).source.ts_ms as number)
-      expect([...new Set(times)]).toEqual([expect.closeTo(Date.now(), -6)])
-    }, 120_000)
-
-    test.each([
-      [
-        'was renamed with rows',
-        `${KEYED.replace(' u ', ' next ')}; INSERT INTO next VALUES (1); COMMIT; ALTER TABLE next RENAME TO u`,
-        'c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
-      ],
-      [
-        'was renamed with rows under a savepoint',
-        `${KEYED}; INSERT INTO u VALUES (2); COMMIT; CREATE TABLE next (LIKE u INCLUDING ALL); INSERT INTO next VALUES (1); COMMIT;
-        BEGIN; SAVEPOINT s; DROP TABLE u; ALTER TABLE next RENAME TO u`,
-        'c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
-      ],
-      [
-        'is older than the slot, and was renamed',
-        'ALTER TABLE old RENAME TO u; INSERT INTO u VALUES (1)',
-        'c 1,null|c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
-      ],
-      [
-        'has replaced another one within a transaction',
-        `${KEYED}; INSERT INTO u VALUES (2); DROP TABLE u; ${KEYED}; INSERT INTO u VALUES (1)`,
-        'c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
-      ],
-      [
-        'has got another owner',
-        `${KEYED}; COMMIT; INSERT INTO u VALUES (1); COMMIT; CREATE ROLE heir; ALTER TABLE u OWNER TO heir`,
-        'c 1,null|c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
-      ],
-      [
-        'has got other values by a migration',
-        `${KEYED}; INSERT INTO u VALUES (1, 1); ALTER TABLE u ALTER n TYPE int USING 2`,
-        'c 1,1|c 8,null|c 9,null|d 9,null|r 1,2|r 8,null',
-      ],
-      [
-        'has got other keys by a migration',
-        `${KEYED}; COMMIT; INSERT INTO u VALUES (2); COMMIT; ALTER TABLE u ALTER id TYPE int USING 1`,
-        'c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
-      ],
-      [
-        'has got its key after a delete',
-        `CREATE TABLE u (id int, n int); COMMIT; INSERT INTO u VALUES (1), (2); DELETE FROM u WHERE id = 2; COMMIT; ALTER TABLE u ADD PRIMARY KEY (id)`,
-        'c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
-      ],
-      [
-        'has an enum that was created with it',
-        `CREATE TYPE e AS ENUM ('a'); CREATE TABLE u (id int PRIMARY KEY, n e); INSERT INTO u VALUES (1, 'a')`,
-        'c 1,a|c 8,null|c 9,null|d 9,null',
-      ],
-      [
-        'has an enum whose value was renamed',
-        `CREATE TYPE e AS ENUM ('a'); CREATE TABLE u (id int PRIMARY KEY, n e); INSERT INTO u VALUES (1, 'a'); ALTER TYPE e RENAME VALUE 'a' TO 'b'`,
-        'c 1,a|c 8,null|c 9,null|d 9,null|r 1,b|r 8,null',
-      ],
-      [
-        'has got a filled partition',
-        `${KEYED} PARTITION BY LIST (id); ALTER TABLE u ATTACH PARTITION filled DEFAULT`,
-        'c 8,null|c 9,null|d 9,null|r 1,null|r 8,null',
-      ],
-      [
-        'has no key, and equal rows',
-        `${KEYLESS}; TRUNCATE u; INSERT INTO u VALUES (1), (1)`,
-        'c 1,null|c 1,null|c 8,null|c 9,null|d 9,null',
-      ],
-      [
-        'has no key, and was renamed with rows',
-        `${KEYLESS.replaceAll(' u ', ' next ')}; INSERT INTO next VALUES (1); COMMIT; ALTER TABLE next RENAME TO u`,
-        'r 1,null|r 8,null',
-      ],
-    ])('the events of a new table give its rows, if it %s', async (what, sql, expected) => {
-      await db.query(
-        'CREATE TABLE old (id int PRIMARY KEY, n int); CREATE TABLE filled (LIKE old INCLUDING ALL); INSERT INTO filled VALUES (1)',
-      )
-      const task = await after(
-        `${sql}; COMMIT; INSERT INTO u VALUES (8), (9); DELETE FROM u WHERE id = 9`,
-        ONLY_U,
-      )
-      const events = (await caughtUp(task)).filter((event) => event !== 'tombstone')
-      const lacksEvents = /savepoint|replaced|other keys|after a delete|no key, and was renamed/.test(what)
-      expect([events.join('|'), flagsOf(task)]).toEqual([
-        expected,
-        lacksEvents ? expect.stringContaining('may lack changes from before a migration') : '',
-      ])
-    })
-
-    test.each<[sql: string, events: string, report?: string, more?: Properties]>([
-      ['ALTER TABLE u ALTER n TYPE numeric(9, 2)', 'c 1,7.00|d 1,null'],
-      ['ALTER TABLE u ALTER n TYPE text, ALTER id TYPE bigint', 'c 1,7|d 1,null'],
-      ['ALTER TABLE u RENAME n TO m; ALTER TABLE u RENAME id TO n', 'c 1,7|d 1,null'],
-      ['ALTER TABLE u ADD m int NOT NULL DEFAULT 3, ADD o int', 'c 1,7,3,null|d 1,null,3,null'],
-      ['ALTER TABLE u ALTER n TYPE bool USING n > 0', 'c 1,null|d 1,null', 'the values that n had'],
-      ['ALTER TABLE u DROP n, ADD m int', 'c 1,null|d 1,null', 'the values that m had'],
-      [
-        'ALTER TABLE u RENAME n TO m; ALTER TABLE u ADD secret int',
-        'c 1,null|d 1,null',
-        'the values that m',
-        { 'column.exclude.list': '.*secret' },
-      ],
-    ])(
-      'a short-lived row of a new table keeps its values, or the task says so: %s',
-      async (...[sql, expected, report, more]) => {
-        const task = await after(`${KEYED}; INSERT INTO u VALUES (1, 7); DELETE FROM u; ${sql}`, more)
-        const events = (await caughtUp(task)).filter((event) => event !== 'tombstone')
-        expect([events.join('|'), flagsOf(task)]).toEqual([
-          expected,
-          report ? expect.stringContaining(report) : '',
-        ])
-        // Nothing shows that the column n has not become the hidden one.
-        const row = more ? '{"id":"1"}' : '{"id":"1","n":"7"}'
-        expect(asideOf(task)).toEqual(report ? [`u c ${row}`, 'u d {"id":"1"}'] : [])
-      },
-    )
-
-    test('a new table that is rotated at once has its changes before that set aside', async () => {
-      const task = await after(`${KEYED}; INSERT INTO u VALUES (1); COMMIT; DROP TABLE u; ${KEYED}`)
-      expect([await caughtUp(task), flagsOf(task)]).toEqual([[], expect.stringContaining('may lack changes')])
-      expect(asideOf(task)).toEqual(['u c {"id":"1","n":null}'])
-    })
-
-    const FILLED = `${KEYED}; INSERT INTO u VALUES (1); COMMIT`
-    test.each<[what: string, sql: string, report?: string, more?: Properties]>([
-      ['was dropped', `${FILLED}; DROP TABLE u`, 'public.u'],
-      ['was renamed', `${FILLED}; ALTER TABLE u RENAME TO v`, 'public.u'],
-      ['is listed by its name', `${FILLED}; DROP TABLE u`, 'public.u', ONLY_U],
-      ['has an odd name', 'CREATE TABLE "A.""b" AS SELECT 1; DROP TABLE "A.""b"', 'public.A."b'],
-      ['had no rows', `${KEYED}; COMMIT; ALTER TABLE u RENAME TO v`],
-      ['is left out, as advised', `${FILLED}; DROP TABLE u`, '', { 'table.exclude.list': 'public.u' }],
-      [
-        'is published with its creation, as advised',
-        `${KEYED}; ALTER PUBLICATION NAME ADD TABLE u; INSERT INTO u VALUES (1); COMMIT; DROP TABLE u`,
-      ],
-      ['is temporary', 'CREATE TEMP TABLE u AS SELECT 1; DROP TABLE u'],
-      ['is a view', 'CREATE MATERIALIZED VIEW u AS SELECT 1'],
-    ])(
-      'only changes without events are set aside, for a table that no look has seen: it %s',
-      async (...[, sql, report, more]) => {
-        const task = await after(sql.replace('NAME ADD', `${name} ADD`), more)
-        await released(task)
-        expect(flagsOf(task)).toEqual(
-          report ? expect.stringContaining(`Changes of ${report} got no events`) : '',
-        )
-        expect(asideOf(task)).toHaveLength(report ? 1 : 0)
-      },
-    )
-
-    test("changes that are set aside have exact values, and no column that any table's rule hides", async () => {
-      await db.query('ALTER TABLE t ADD card text, ADD pin text')
-      const task = await after(
-        `CREATE TABLE u (id numeric PRIMARY KEY, card text, pin text, body text); ALTER TABLE u ALTER body SET STORAGE EXTERNAL;
-        INSERT INTO u VALUES ('NaN', 'hush', 'hush', '${X}'); UPDATE u SET id = 1.50; DELETE FROM u; DROP TABLE u`,
-        {
-          'column.mask.with.2.chars': 'public.t.card',
-          'column.exclude.list': 'public.u.pin',
-        },
-      )
-      await released(task)
-      expect(shortOf(asideOf(task))).toEqual([
-        'u c {"id":"NaN","body":"X"}',
-        'u u {"id":"1.50"}',
-        'u d {"id":"1.50"}',
-      ])
-    })
-
-    test('a table that was rotated before a look saw it hides what its first name hides', async () => {
-      await db.query('CREATE TABLE u (id int PRIMARY KEY, secret text)')
-      const rotate = (to: string): string =>
-        `ALTER TABLE u RENAME TO ${to}; CREATE TABLE u (LIKE ${to} INCLUDING ALL); INSERT INTO u VALUES (1, 'hush'); COMMIT`
-      const task = await after(
-        `${rotate('u1')}; ${rotate('u2')}; CREATE TABLE own (LIKE u INCLUDING ALL); INSERT INTO own VALUES (2, 'open')`,
-        { 'column.exclude.list': 'public.u.secret' },
-      )
-      await task.until(() => hasRead(task, 'public.u2') && hasRead(task, 'public.own'))
-      await caughtUp(task)
-      expect(task.events).toEqual(expect.arrayContaining(['r 1', 'c 2,open']))
-      expect([...task.events, ...asideOf(task)].join()).not.toContain('hush')
-    })
-
-    test('the slot holds changes until they are set aside', async () => {
-      const task = await after(`${FILLED}; DROP TABLE u`)
-      const { topics } = task.context
-      const working = topics.setAside.bind(topics)
-      topics.setAside = () => {
-        topics.setAside = working
-        return Promise.reject(new Error('Kafka is away'))
-      }
-      await released(task)
-      expect([asideOf(task).length, task.context.lines.join()]).toEqual([
-        1,
-        expect.stringContaining('Kafka is away'),
-      ])
-    })
-
     test('a renamed key column keeps its name in keys, also after a restart, and a TRUNCATE deletes by it', async () => {
       const first = await after('UPDATE t SET n = 6; ALTER TABLE t RENAME id TO code; UPDATE t SET n = 7')
       await first.take(3)
       const stored = await stop(first)
-      await db.query('ALTER TABLE t RENAME code TO number')
+      await scene.db.query('ALTER TABLE t RENAME code TO number')
       const second = start({}, stored)
       second.context.topics.sweep = async function* (_topic, mark, deleteOf) {
         yield deleteOf({ id: 1 })
         return { mark, missed: undefined }
       }
       await second.take(1)
-      await db.query('TRUNCATE t')
+      await scene.db.query('TRUNCATE t')
       await second.until(() => second.events.includes('tombstone'))
       const keys = tasks.flatMap(({ records }) => records.map(({ key }) => JSON.stringify(key)))
       expect([new Set(keys), flagsOf(second)]).toEqual([new Set(['{"id":1}']), ''])
@@ -703,268 +351,30 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       })
     })
 
-    test('a running task reports a table that came and went between two looks, and no table that it has seen', async () => {
-      await db.query(`${PARTED.replaceAll(/\bu/g, 'p')}; ${KEYED.replace(' u ', ' seen ')}`)
-      const task = await start({
-        'table.poll.interval.ms': '300',
-        'publish.via.partition.root': 'true',
-      }).streaming()
-      await released(task)
-      await db.query(`INSERT INTO seen VALUES (1); INSERT INTO p SELECT generate_series(1, 9); COMMIT;
-        DROP TABLE seen, p; ${FILLED}; DROP TABLE u; SELECT pg_stat_force_next_flush()`)
-      await released(task)
-      expect(flagsOf(task)).toMatch(/^Changes of public\.u got no events/)
-    })
-
-    test('a table that comes and goes between a look and the check after it is set aside too', async () => {
-      const query = Reflect.get(Session.prototype, 'query')
-      const pending: string[] = []
-      using _ = jest.spyOn(Session.prototype, 'query').mockImplementation(async function (
-        this: Session,
-        ...args
-      ) {
-        if (pending.length > 0 && args[0].includes('pg_stat_sys_tables')) {
-          await db.query(pending.pop()!)
-          // Postgres writes its statistics before it reads the next query.
-          await db.query('SELECT')
-        }
-        return query.apply(this, args)
-      })
-      const task = await start().streaming()
-      await released(task)
-      pending.push(`${FILLED}; DROP TABLE u; SELECT pg_stat_force_next_flush()`)
-      while (pending.length > 0) await pass(task)
-      await released(task)
-      expect(asideOf(task)).toHaveLength(1)
-    })
-
-    test('a table that comes and goes just before a long transaction is set aside too', async () => {
-      const task = await start().streaming()
-      for (let round = 0; round < 3; round += 1) await pass(task).then(() => released(task))
-      const other = await serverOf().connect(name)
-      await other.query(`${KEYED}; INSERT INTO u VALUES (1); DROP TABLE u; COMMIT; BEGIN`)
-      await released(task).finally(() => other.end())
-      expect(asideOf(task)).toHaveLength(1)
-    })
-
-    test('a table that replaces another one has its early rows, also if a look has seen it unpublished', async () => {
-      await db.query(KEYED)
-      const task = await after(`DROP TABLE u; CREATE TABLE u (id int, n int)`)
-      await pass(task)
-      await db.query('ALTER TABLE u ADD PRIMARY KEY (id); INSERT INTO u VALUES (1, 1); DELETE FROM u')
-      await task.until(() =>
-        task.positions.some(({ partition, offset }) => partition['table'] === 'public.u' && offset['oid']),
-      )
-      expect((await caughtUp(task)).join('|')).toBe('c 1,1|d 1,null|tombstone')
-    })
-
-    test('a row of a new table without a key comes once, if it is written just before the snapshot', async () => {
-      const task = await after(
-        `${KEYLESS.replaceAll(' u ', ' next ')}; INSERT INTO next VALUES (1); COMMIT; ALTER TABLE next RENAME TO u`,
-      )
-      await task.until(() => task.positions.some(({ partition }) => partition['table'] === 'public.u'))
-      await db.query('INSERT INTO u VALUES (2)')
-      await caughtUp(task)
-      await db.query('INSERT INTO u VALUES (3)')
-      expect((await caughtUp(task)).map((event) => event.slice(2))).toEqual(['1,null', '2,null', '3,null'])
-    })
-
-    test('the early rows of a table come after the last changes of the one that it has replaced', async () => {
-      await db.query(`${KEYED}; INSERT INTO u VALUES (1, 1)`)
-      const task = await after(
-        `DELETE FROM u; COMMIT; DROP TABLE u; ${KEYED}; INSERT INTO u VALUES (1, 2), (2, 2); DELETE FROM u WHERE id = 2`,
-      )
-      await task.take(1)
-      expect((await caughtUp(task)).join('|')).toBe('d 1,null|tombstone|c 1,2|c 2,2|d 2,null|tombstone')
-    })
-
-    test('early rows wait for a free slot once some have their events', async () => {
-      const first = await after(`${KEYED}; INSERT INTO u SELECT generate_series(1, 150); DELETE FROM u`)
-      await first.take(1)
-      const stored = await stop(first)
-      const other = await serverOf().connect(name)
-      const copies = `SELECT FROM pg_replication_slots WHERE temporary`
-      await waitUntil(async () => (await db.query(copies)).rowCount === 0, 'the copy of the slot is gone')
-      await other.query(TAKE_SLOTS)
-      const second = start({}, stored)
-      await pass(second).finally(() => other.end())
-      expect([eventsOfU(second), flagsOf(second)]).toEqual([[], expect.stringContaining('one free slot')])
-      expect([first.events.length + (await caughtUp(second)).length, flagsOf(second)]).toEqual([450, ''])
-    })
-
-    test('an early update has its large value, also if the task no longer remembers the row', async () => {
-      const task =
-        await after(`CREATE TABLE u (id int PRIMARY KEY, n int, body text); ALTER TABLE u ALTER body SET STORAGE EXTERNAL;
-        INSERT INTO u SELECT generate_series(1, 3000), 0, '${X}'; UPDATE u SET n = 1 WHERE id = 1`)
-      expect(shortOf(await caughtUp(task)).slice(2999)).toEqual(['c 3000,0,X', 'u 1,1,X'])
-    })
-
-    test('a new table gets no rows of a former table with its name', async () => {
-      const stored = await stop(await start().streaming())
-      for (const id of [7, 8]) {
-        await db.query(
-          'DROP TABLE IF EXISTS u; CREATE TABLE next (id int PRIMARY KEY); INSERT INTO next VALUES (9)',
-        )
-        await db.query('ALTER TABLE next RENAME TO u')
-        await db.query(`INSERT INTO u VALUES (${id})`)
-      }
-      const task = start({}, stored)
-      expect(await caughtUp(task)).toEqual(['c 8', 'r 8', 'r 9'])
-    })
-
-    test('the early rows of a new table have the events that the slot sends for later ones', async () => {
-      const life = `INSERT INTO "U 1" VALUES (1, 'it''s [a]: null', true, B'10', '{1,2}', 1.50, '2026-03-01 10:20+01', NULL, 'hush', '${X}');
-        UPDATE "U 1" SET "a ""b" = 'null', ok = false, body = '${Y}'; UPDATE "U 1" SET body = ''; DELETE FROM "U 1"`
-      const task = await after(
-        `CREATE TABLE "U 1" (id int PRIMARY KEY, "a ""b" text, ok bool, bits bit(2), list int[], d numeric(5, 2), at timestamptz, no text, card text, body text);
-        ALTER TABLE "U 1" REPLICA IDENTITY FULL; ${life}`,
-        { 'column.mask.with.2.chars': 'public.U 1.card' },
-      )
-      await task.take(5)
-      await db.query(life)
-      await task.take(10)
-      const contents = task.records.map(({ topic, key, keySchema, value, valueSchema }) => {
-        const { op, before, after: row } = (value ?? {}) as Fields
-        return { topic, key, keySchema, valueSchema, op, before, row }
-      })
-      expect(contents.slice(0, 5)).toEqual(contents.slice(5))
-      expect([marksOf(task).filter(Boolean), flagsOf(task)]).toEqual([[], ''])
-    })
-
-    test('the slot keeps the early rows of a table that no look has seen, and a restart repeats none', async () => {
-      const first = await start({ 'table.poll.interval.ms': '3600000' }).streaming()
-      await db.query(
-        `CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u SELECT generate_series(1, 151); DELETE FROM u WHERE id < 151`,
-      )
-      await db.query('INSERT INTO t VALUES (2, 2)')
-      await first.until(
-        () => first.records.length === 2 && first.position!.offset['messageType'] === 'COMMIT',
-      )
-      const { rows } = await db.query<{ now: string }>('SELECT now()::text')
-      first.context.store(first.position!)
-      const replied = `SELECT FROM pg_stat_replication WHERE application_name LIKE '%${name}' AND reply_time > '${rows[0]!.now}'::timestamptz + '100 ms'`
-      await waitUntil(async () => (await db.query(replied)).rowCount === 1, 'the task has reported its place')
-      const second = start({}, await stop(first))
-      await second.take(1)
-      const third = start({}, await stop(second))
-      await third.until(() => hasRead(third, 'public.u'))
-      const ids = Array.from({ length: 150 }, (_, at) => at + 1)
-      expect(second.events.length).toBeLessThan(450)
-      expect([...second.events, ...third.events]).toEqual([
-        ...ids.map((id) => `c ${id}`),
-        'c 151',
-        ...ids.flatMap((id) => [`d ${id}`, 'tombstone']),
-      ])
-    })
-
-    test('a running task finds the early rows of a new table, also across a migration', async () => {
-      const task = await start().streaming()
-      await db.query(`CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (1), (2); DELETE FROM u WHERE id = 1;
-        ALTER TABLE u ADD n int; INSERT INTO u VALUES (1, 9)`)
-      expect((await task.take(8)).slice(1)).toEqual([
-        'c 1,null',
-        'c 2,null',
-        'd 1,null',
-        'tombstone',
-        'c 1,9',
-        'r 1,9',
-        'r 2,null',
-      ])
-      expect(marksOf(task)[1]).toBe('["n"]')
-    })
-
-    test.each<[string, string, Properties]>([
-      ['has no key', 'CREATE TABLE u (id int); ALTER TABLE u REPLICA IDENTITY FULL', {}],
-      [
-        'has partitions',
-        `CREATE TABLE u (id int PRIMARY KEY) PARTITION BY LIST (id);
-        CREATE TABLE u1 PARTITION OF u FOR VALUES IN (7); CREATE TABLE u2 PARTITION OF u DEFAULT`,
-        { 'table.include.list': 'public.t,public.u', 'publish.via.partition.root': 'true' },
-      ],
-      ['is repaired', 'CREATE TABLE u (id int PRIMARY KEY)', { 'drift.handling.mode': 'repair' }],
-    ])('an early row has its events if its table %s', async (_, sql, more) => {
-      const task = await after(`${sql}; INSERT INTO u VALUES (7), (8); DELETE FROM u WHERE id = 7`, more)
-      expect(await caughtUp(task)).toEqual(['c 7', 'c 8', 'd 7', 'tombstone'])
-    })
-
-    test('an early row has its large value in each event, and its events under a former key', async () => {
-      const task =
-        await after(`CREATE TABLE u (id int PRIMARY KEY, n int, body text); ALTER TABLE u ALTER body SET STORAGE EXTERNAL;
-        INSERT INTO u VALUES (1, 0, '${X}'); UPDATE u SET n = 1; UPDATE u SET id = 2; DELETE FROM u; INSERT INTO u VALUES (8)`)
-      await task.until(() => task.events.includes('c 8,null,null'))
-      expect(shortOf(task.events).filter((event) => /^[cu]/.test(event))).toEqual([
-        'c 1,0,X',
-        'u 1,1,X',
-        'c 2,1,X',
-        'c 8,null,null',
-      ])
-    })
-
-    test('a writer that stays open holds up no other table, and its early rows have events after a restart', async () => {
-      const stored = await stop(await start().streaming())
-      await db.query('CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (5), (6)')
-      const writer = await serverOf().connect(name)
-      try {
-        await writer.query('BEGIN; INSERT INTO u VALUES (7), (8); DELETE FROM u WHERE id = 7')
-        const first = await start({}, stored).streaming()
-        await db.query(
-          'DELETE FROM u WHERE id IN (5, 6); INSERT INTO u VALUES (6); INSERT INTO t VALUES (2, 2)',
-        )
-        await first.until(() => first.events.includes('c 2,2'))
-        const { rows } = await db.query<{ lsn: number }>(
-          `SELECT (pg_current_wal_lsn() - '0/0')::float8 AS lsn`,
-        )
-        await first.until(() => Number(first.position!.offset['lsn_commit']) >= rows[0]!.lsn)
-        expect(first.position!.offset['hold_lsn']).toBe(
-          stored.find(({ offset }) => offset['hold_lsn'])!.offset['hold_lsn'],
-        )
-        const next = await stop(first)
-        await writer.query('COMMIT')
-        const second = start({}, next)
-        const events = [...eventsOfU(first), ...(await caughtUp(second))]
-        expect(events.filter((event) => event !== 'tombstone').join()).toBe('c 5,c 6,d 5,d 6,c 6,c 7,c 8,d 7')
-      } finally {
-        await writer.end()
-      }
-    })
-
-    test('without a free slot, a new table still gets its snapshot, and the task says what it lacks', async () => {
-      const stored = await stop(await start().streaming())
-      await db.query(`CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (1); ${TAKE_SLOTS}`)
-      const task = start({}, stored)
-      expect([await task.take(1), flagsOf(task)]).toEqual([['r 1'], expect.stringContaining('one free slot')])
-    })
-
     test.each([
       ['TABLE t', ['t']],
       ['ALL TABLES', ['t', 'u']],
     ])("somebody else's publication for %s stays as it is", async (tables, names) => {
-      await db.query(`CREATE PUBLICATION ${name} FOR ${tables}`)
+      await scene.db.query(`CREATE PUBLICATION ${scene.name} FOR ${tables}`)
       const task = await after('CREATE TABLE u (id int PRIMARY KEY); INSERT INTO t VALUES (2, 0)')
       expect([await task.take(1), await published()]).toEqual([['c 2,0'], names])
     })
 
     test("a snapshot has no table that somebody else's publication leaves out", async () => {
-      await db.query(
-        `CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (2); CREATE PUBLICATION ${name} FOR TABLE t`,
+      await scene.db.query(
+        `CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (2); CREATE PUBLICATION ${scene.name} FOR TABLE t`,
       )
       expect((await start().streaming()).events).toEqual(['r 1,5'])
     })
 
     test('two connectors share a publication, which loses only an uncaptured table without a key', async () => {
-      await db.query('CREATE TABLE u (id int PRIMARY KEY)')
-      await start({ 'table.include.list': 'public.u', 'slot.name': `${name}_u` }).streaming()
+      await scene.db.query('CREATE TABLE u (id int PRIMARY KEY)')
+      await start({ 'table.include.list': 'public.u', 'slot.name': `${scene.name}_u` }).streaming()
       const stored = await stop(await start({ 'table.include.list': 'public.t' }).streaming())
       expect(await published()).toEqual(['t', 'u'])
-      await db.query('ALTER TABLE u DROP CONSTRAINT u_pkey')
+      await scene.db.query('ALTER TABLE u DROP CONSTRAINT u_pkey')
       await start({ 'table.include.list': 'public.t' }, stored).streaming()
       expect(await published()).toEqual(['t'])
     })
   })
-}
-
-function hasRead({ positions }: Task, table: string): boolean {
-  return positions.some(
-    ({ partition, offset }) => partition['table'] === table && !offset['read'] && offset['early'] === null,
-  )
 }

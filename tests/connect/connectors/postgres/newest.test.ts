@@ -3,6 +3,7 @@ import { type PostgresServer, startPostgres } from '../../../support/postgres.ts
 import { describeWith } from '../../../support/requires.ts'
 import { defaultCases } from './default-cases.ts'
 import { driftCases } from './drift-cases.ts'
+import { newTableCases } from './new-table-cases.ts'
 
 await describeWith(newestPostgres, 'change capture from the newest Postgres', (programs) => {
   let server: PostgresServer
@@ -10,4 +11,5 @@ await describeWith(newestPostgres, 'change capture from the newest Postgres', (p
   afterAll(() => server.stop())
   driftCases(() => server)
   defaultCases(() => server)
+  newTableCases(() => server)
 })
