@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 
 import type { Problem, Properties } from '../../plugin/settings.ts'
 import { type NameList, nameListOf } from './name-list.ts'
+import type { Context } from './settings.ts'
 
 export interface ColumnRule {
   readonly columns: NameList
@@ -22,6 +23,15 @@ const keysOf = (properties: Properties): string[] =>
 
 export function columnRulesOf(properties: Properties): ColumnRule[] {
   return keysOf(properties).map((key) => ruleOf(key, properties[key]!))
+}
+
+/** What each rule that excludes, masks or truncates matches. The first list that matches is the one that counts. */
+export function hidingListsOf({
+  settings,
+  properties,
+}: Pick<Context, 'settings' | 'properties'>): NameList[] {
+  const excluded = settings['column.exclude.list']
+  return [...(excluded ? [excluded] : []), ...columnRulesOf(properties).map(({ columns }) => columns)]
 }
 
 export function columnRuleProblems(properties: Properties): Problem[] {

@@ -4,7 +4,7 @@
  */
 import { CaptureError } from './advice.ts'
 import type { Column, Description, Hiding } from './catalog.ts'
-import { columnRulesOf } from './column-rules.ts'
+import { hidingListsOf } from './column-rules.ts'
 import { type NameList, nameListOf } from './name-list.ts'
 import { fullName, isCaptured, type TableName } from './names.ts'
 import type { Session } from './session.ts'
@@ -71,8 +71,8 @@ export class HiddenColumns {
     this.#context = context
     this.#states = states
     this.#excluded = context.settings['column.exclude.list']
-    this.#masks = columnRulesOf(context.properties).map(({ columns }) => columns)
-    this.#rules = this.#excluded ? [this.#excluded, ...this.#masks] : this.#masks
+    this.#rules = hidingListsOf(context)
+    this.#masks = this.#rules.filter((rule) => rule !== this.#excluded)
     this.#patterns = new Set(this.#rules.flatMap(({ parts }) => parts.filter(Boolean).map(nameListOf)))
   }
 

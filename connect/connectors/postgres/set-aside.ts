@@ -8,7 +8,7 @@ import type { ConnectRecord } from '../../plugin/data.ts'
 import { failOfKafka } from './advice.ts'
 import type { Column } from './catalog.ts'
 import { OPERATIONS } from './changes.ts'
-import { columnRulesOf } from './column-rules.ts'
+import { hidingListsOf } from './column-rules.ts'
 import { Events } from './events.ts'
 import { fullName, type TableName } from './names.ts'
 import type { Context } from './settings.ts'
@@ -48,11 +48,8 @@ export async function setAside(context: Context, selection: Selection): Promise<
 }
 
 async function* recordsOf(context: Context, selection: Selection): AsyncGenerator<ConnectRecord> {
-  const { settings, properties } = context
-  const rules = [
-    settings['column.exclude.list'] ?? [],
-    columnRulesOf(properties).map(({ columns }) => columns),
-  ].flat()
+  const { settings } = context
+  const rules = hidingListsOf(context)
   const isShown = (own: TableName, column: string): boolean => {
     const isHiddenIn = (table: TableName): boolean =>
       rules.some((matches) => matches(`${fullName(table)}.${column}`))
