@@ -193,8 +193,10 @@ export class Catalog {
   async #describe(table: Described, today: readonly Attribute[]): Promise<Description> {
     const columns: Column[] = []
     for (const { name, type, modifier, isIdentity } of table.columns ?? today) {
-      const same = today.find((one) => one.name === name && one.type === type && one.modifier === modifier)
-      const isRequired = same?.isRequired ?? (isIdentity && table.identity !== 'f')
+      const named = today.find((one) => one.name === name)
+      const same = named?.type === type && named.modifier === modifier ? named : undefined
+      // NOT NULL outlasts a new type. A registry would refuse the required field after an optional one.
+      const isRequired = named?.isRequired ?? (isIdentity && table.identity !== 'f')
       columns.push({
         name,
         isIdentity,

@@ -1,7 +1,7 @@
 /** What the task does when nothing but the database is named. */
 import { INEXACT } from '../../../../common/change-headers.ts'
 import { snapshotRequests } from '../../../../connect/connectors/postgres/table-states.ts'
-import type { Fields } from '../../../../connect/plugin/data.ts'
+import type { Fields, Schema } from '../../../../connect/plugin/data.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
 import type { PostgresServer } from '../../../support/postgres.ts'
 import { defaultScene, flagsOf, KEYLESS, ONLY_U, shortOf, X, Y } from './default-scene.ts'
@@ -284,6 +284,16 @@ export function defaultCases(serverOf: () => PostgresServer): void {
       await scene.db.query('UPDATE log SET n = 2; UPDATE p SET n = 2')
       expect(await published()).toEqual(['t'])
       expect(flagsOf(task).includes('no changes of public.log')).toBe(!more['table.include.list'])
+    })
+
+    test('a NOT NULL column stays required in a change from before its new type', async () => {
+      await scene.db.query('ALTER TABLE t ALTER n TYPE numeric(9, 2), ALTER n SET NOT NULL')
+      const task = await after('INSERT INTO t VALUES (2, 6); ALTER TABLE t ALTER n TYPE numeric(9, 4)')
+      expect((await task.take(1))[0]).toBe('c 2,6.00')
+      const row = { fields: [{ name: 'id' }, { name: 'n', schema: { optional: false } }] }
+      expect((task.records[0]!.valueSchema as Schema & { type: 'struct' }).fields[1]!.schema).toMatchObject(
+        row,
+      )
     })
 
     test('a table without a key is captured after its advice', async () => {
