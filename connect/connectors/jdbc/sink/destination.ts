@@ -8,6 +8,7 @@ import type { Database } from '../database/database.ts'
 import type { ColumnChange, Parameter, Table, TableColumn } from '../database/dialect.ts'
 import { named } from '../database/names.ts'
 import { sessionZone } from '../server-zone.ts'
+import { ColumnUnits, getsCount } from './column-units.ts'
 import { hasComputedDefault } from './debezium-types.ts'
 import { BadRecord, type Entries, entriesOf, type Entry, WrongTable } from './entries.ts'
 import {
@@ -46,6 +47,7 @@ export class Destination {
   readonly #context: SinkContext<typeof SETTINGS>
   readonly #path: readonly string[]
   readonly #name: string
+  readonly #units: ColumnUnits
   readonly #isUnavailable: (value: Value) => boolean
   /** By the names of a record's fields. */
   readonly #layouts = new Map<string, { shape: Shape; columns: (TableColumn | undefined)[] }>()
@@ -66,6 +68,7 @@ export class Destination {
       (one) => /^(["`])(.+)\1$/.exec(one)?.[2] ?? this.#fold(one),
     )
     this.#name = database.quote(...this.#path)
+    this.#units = new ColumnUnits(database, this.#path, context)
     // An insert overwrites nothing, and the placeholder tells more than null.
     this.#isUnavailable = overwrites(settings) ? placeholderTest(placeholderOf(settings)) : () => false
   }
@@ -119,7 +122,8 @@ export class Destination {
     const values: Parameter[] = []
     for (const [index, column] of columns.entries()) {
       if (!column) continue
-      const entry = all[index]!
+      const given = all[index]!
+      const entry = getsCount(given, column) ? await this.#units.fitted(given, column) : given
       const value = this.#parameterOf(entry, column)
       const trouble = this.#troubleOf(entry, column, value)
       if (trouble) {

@@ -13,12 +13,11 @@ import { randomUUID } from 'node:crypto'
 import type { SinkRecord, TopicPartition } from '../../../plugin/data.ts'
 import type { AssignedPartition, StoredOffset, TaskContext } from '../../../plugin/plugins.ts'
 import { Database, isFailure } from '../database/database.ts'
+import { KEYS, OffsetsTable } from './offsets-table.ts'
 import { AT_LEAST_ONCE, isCopy, type SETTINGS } from './settings.ts'
 import { type Shape, statementOf } from './statements.ts'
 
 type Context = TaskContext<typeof SETTINGS>
-
-const KEYS = ['connector', 'topic', 'kafka_partition']
 
 const MARKED = 'marked'
 
@@ -27,10 +26,9 @@ const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}-${par
 export class StoredOffsets {
   readonly #database: Database
   readonly #context: Context
-  readonly #path: readonly string[]
+  readonly #offsets: OffsetsTable
   readonly #table: string
   readonly #purpose: string
-  readonly #grant: string
   readonly #owner = randomUUID()
   /** What this task has last committed, by the name of the partition. */
   readonly #written = new Map<string, number>()
@@ -38,19 +36,24 @@ export class StoredOffsets {
   constructor(database: Database, context: Context) {
     this.#database = database
     this.#context = context
-    this.#path = context.settings['exactly.once.table'].split('.')
-    this.#table = database.quote(...this.#path)
+    this.#offsets = new OffsetsTable(database, context.settings)
+    this.#table = this.#offsets.name
     this.#purpose = `keep the offsets of exactly.once in ${this.#table}`
-    this.#grant = `GRANT SELECT, INSERT, UPDATE, DELETE ON ${this.#table} TO ${database.quote(database.user)}`
   }
 
   async claim(partitions: readonly AssignedPartition[]): Promise<StoredOffset[]> {
+    const { create, grant } = this.#offsets
+    await this.#offsets.ensure(this.#purpose).catch((cause: Error) => {
+      throw new Error(
+        `${cause.message} ${AT_LEAST_ONCE} You can also create the table yourself: ${create}; ${grant}`,
+        { cause },
+      )
+    })
     try {
-      if (!(await this.#exists())) await this.#create()
       return await this.#claim(partitions)
     } catch (cause) {
       if (!isFailure(cause, 'right')) throw cause
-      throw new Error(`${cause.message} ${AT_LEAST_ONCE} Otherwise run: ${this.#grant}`, { cause })
+      throw new Error(`${cause.message} ${AT_LEAST_ONCE} Otherwise run: ${grant}`, { cause })
     }
   }
 
@@ -121,7 +124,7 @@ export class StoredOffsets {
   }
 
   async forget(partitions: readonly TopicPartition[] | 'all'): Promise<void> {
-    if (partitions.length === 0 || !(await this.#exists())) return
+    if (partitions.length === 0 || !(await this.#offsets.exists(this.#purpose))) return
     if (partitions === 'all') {
       const sql = `DELETE FROM ${this.#table} WHERE connector = ${this.#database.dialect.placeholder(1)}`
       await this.#database.query(this.#purpose, sql, [this.#context.connector])
@@ -146,23 +149,6 @@ export class StoredOffsets {
       `topic ${topic}`,
       `${text} If the former topic had unread records, the copy lacks their changes. ${REFILL_COPY}`,
     )
-  }
-
-  async #exists(): Promise<boolean> {
-    return (await this.#database.call(this.#purpose, (session) => session.table(this.#path))) !== undefined
-  }
-
-  async #create(): Promise<void> {
-    const text = this.#database.dialect.typeOf('string', { isKey: true })
-    const sql = `CREATE TABLE ${this.#table} (connector ${text}, topic ${text}, kafka_partition INT, topic_id ${text}, next_offset BIGINT, owner ${text}, PRIMARY KEY (${KEYS.join(', ')}))`
-    await this.#database.query(this.#purpose, sql).catch(async (cause: Error) => {
-      // Another task may have been faster.
-      if (!(await this.#exists()))
-        throw new Error(
-          `${cause.message} ${AT_LEAST_ONCE} You can also create the table yourself: ${sql}; ${this.#grant}`,
-          { cause },
-        )
-    })
   }
 
   async #lock(partition: TopicPartition): Promise<(string | null)[]> {

@@ -115,6 +115,55 @@ export function migrationCases(scene: Scene): void {
     expect([...sink.context.flags.values()].join()).toContain('The field n is DATE, but its column is int')
   })
 
+  test.each([
+    ['BIGINT', 'Timestamp', 1000],
+    ['INT', 'Date', 86_400_000_000],
+  ])(
+    'a %s column that counts a %s keeps its unit until the advice changes it',
+    async (type, unit, factor) => {
+      const table = `unit_${type.toLowerCase()}`
+      const write = async (name: string, id: number, n: number) =>
+        (await scene.sink(UPSERT)).write(rows(table, { n: time(name) }, { id, n }))
+      const counts = async () => (await scene.sql(`SELECT n FROM ${table} ORDER BY id`)).map(Number)
+      await scene.sql(`CREATE TABLE ${table} (id INT PRIMARY KEY, n ${type} NOT NULL)`)
+      await write(unit, 1, 5)
+      await write('MicroTimestamp', 2, 7 * factor)
+      expect(await counts()).toEqual([5, 7])
+      const message = await write('MicroTimestamp', 3, 1).then(() => '', String)
+      expect(message).toContain('cannot hold a value in microseconds')
+      await scene.sql(message.split('Run: ')[1]!)
+      await write('MicroTimestamp', 3, 1)
+      await write(unit, 4, 9)
+      expect(await counts()).toEqual([5 * factor, 7 * factor, 1, 9 * factor])
+    },
+  )
+
+  test('a column that counts another kind of time takes it after the advice', async () => {
+    await scene.sql('CREATE TABLE unit_kind (id INT PRIMARY KEY, n BIGINT)')
+    const sink = await scene.sink(UPSERT)
+    await sink.write(rows('unit_kind', { n: time('MicroTimestamp') }, { id: 1, n: 5 }))
+    const records = rows('unit_kind', { n: time('MicroTime') }, { id: 1, n: 6 })
+    await scene.sql((await sink.write(records).then(() => '', String)).split('then run: ')[1]!)
+    await sink.write(records)
+    expect(await scene.sql('SELECT n FROM unit_kind')).toEqual(['6'])
+  })
+
+  test('a user who may not note the unit of a column writes with either advice', async () => {
+    await scene.sql('CREATE TABLE unit_right (id INT PRIMARY KEY, n BIGINT)')
+    const user = await scene.reader('unit_right')
+    await scene.sql('GRANT INSERT, UPDATE ON unit_right TO of_unit_right')
+    const keys = { ...UPSERT, ...user, 'connection.url': scene.login()['connection.url']!.split('?')[0]! }
+    const write = async (id: number, more = {}) =>
+      (await scene.sink({ ...keys, ...more })).write(
+        rows('unit_right', { n: time('Timestamp') }, { id, n: 5 }),
+      )
+    const [words, sql] = (await write(1).then(() => '', String)).split('Otherwise run: ')
+    await write(1, settingsIn(words!))
+    await scene.sql(sql!)
+    await write(2)
+    expect(await scene.sql('SELECT id FROM unit_right ORDER BY id')).toEqual(['1', '2'])
+  })
+
   test('texts that differ only in a space or in case are different keys', async () => {
     await (
       await scene.sink(UPSERT)

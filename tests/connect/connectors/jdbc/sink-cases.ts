@@ -330,7 +330,7 @@ export function sinkCases(scene: Scene): void {
     }
     const advice = (): Promise<string> => insert(0).then(String, (error: Error) => error.message)
     await insert(1, settingsIn(await advice()))
-    await scene.sql(/CREATE TABLE .own_offsets.*/.exec(await advice())![0])
+    await scene.sql(/CREATE TABLE IF NOT EXISTS .own_offsets.*/.exec(await advice())![0])
     await insert(2)
     await scene.sql('REVOKE UPDATE ON own_offsets FROM of_appended')
     await scene.sql(/GRANT SELECT.*/.exec(await advice())![0])
