@@ -110,9 +110,13 @@ export class RegistryCodec implements Codec {
         mapping.nameOf(own),
       )
       const isOwn = id === undefined && !useLatest
-      if (isOwn && schema !== undefined && mapping.textAfter !== undefined) {
+      if (isOwn && schema !== undefined) {
         const versions = await versionsOf(registry, subject, type, signal)
-        own = format.parse(mapping.textAfter(schema, versions), new Map())
+        const onChange = (field: string): void =>
+          onWarning(
+            `The field ${field} of ${subject} has a new scale or unit. Generate the classes of its consumers again, because older ones cannot read its new values in full. If all consumers read with the writer's schema, as Java's sinks do, you can set ${this.#part}.converter.keep.former.types=false.`,
+          )
+        own = format.parse(mapping.textAfter(schema, own, versions, onChange), new Map())
       }
       const source = { type, text: own.print(), references: [] }
       const normalize = options['normalize.schemas']

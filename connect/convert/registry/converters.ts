@@ -52,6 +52,10 @@ const COMMON = {
     default: true,
     doc: "With `false`, an optional field's default takes the place of null, as in Java.",
   }),
+  'keep.former.types': setting.boolean({
+    default: true,
+    doc: 'A field with a new scale or unit of time keeps its former type beside the new one, so that generated classes do not misread it (only in brokerkit).',
+  }),
   'allow.lossy.conversions': setting.boolean({
     default: false,
     doc: 'The task warns and goes on if a conversion loses a part of a record (only in brokerkit).',

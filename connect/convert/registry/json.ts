@@ -1,8 +1,14 @@
 /** The JsonSchemaConverter. Its data is the payload of the JsonConverter, except for the entries of maps. */
 import { isUtf8 } from 'node:buffer'
 
-import { JsonNumber, parseJson as parseExactly, printJson } from '../../../schemas/formats/exact-json.ts'
+import {
+  type Json,
+  JsonNumber,
+  parseJson as parseExactly,
+  printJson,
+} from '../../../schemas/formats/exact-json.ts'
 import type { Schema as Stored } from '../../../schemas/formats/format.ts'
+import { checked, jsonSchemaAfter } from '../../../schemas/formats/json/json.ts'
 import { valueOf } from '../../../schemas/formats/json/numbers.ts'
 import { meaningOf } from '../../../common/logical-types.ts'
 import { HEADER_BYTES } from '../../../schemas/serdes/wire.ts'
@@ -13,7 +19,15 @@ import { jsonWriter, parseJson } from '../json-text.ts'
 import { fieldOf, isFields, isList, placeOf } from '../values.ts'
 import type { JsonOptions } from './converters.ts'
 import { connectSchemaOf, jsonSchemaOf } from './json-schemas.ts'
-import { checkUnit, isLogical, type Mapping, otherType, unlessSchemaless, type Warn } from './mapping.ts'
+import {
+  checkUnit,
+  isAmong,
+  isLogical,
+  type Mapping,
+  otherType,
+  unlessSchemaless,
+  type Warn,
+} from './mapping.ts'
 
 /** A float64 holds each number of up to 15 digits. */
 const LONG_NUMBER = /(?:^|[:,[])\s*-?\d[\d.]{15}/
@@ -21,7 +35,10 @@ const LONG_NUMBER = /(?:^|[:,[])\s*-?\d[\d.]{15}/
 const DEEP = { maxDepth: 1001 }
 
 const schemaOf = (stored: Stored): Schema | undefined =>
-  unlessSchemaless(() => connectSchemaOf(parseExactly(stored.print())))
+  unlessSchemaless(() => connectSchemaOf(checked(stored).shown.json))
+
+const changed = (text: string, change: ((record: Json) => Json) | undefined): string =>
+  change ? printJson(change(parseExactly(text, DEEP))) : text
 
 export function jsonMapping(options: JsonOptions, lose: Warn): Mapping {
   const usesDefaults = !options['ignore.default.for.nullables']
@@ -32,14 +49,22 @@ export function jsonMapping(options: JsonOptions, lose: Warn): Mapping {
   return {
     type: 'JSON',
     textOf: (schema) => (schema === undefined ? '{}' : printJson(jsonSchemaOf(schema, options, write))),
+    textAfter: (_, own, versions, onChange) =>
+      options['keep.former.types'] && !isAmong(own, versions)
+        ? jsonSchemaAfter(own, versions, onChange)
+        : own.print(),
     nameOf: (stored) => stored.codec().recordName,
     writerOf(stored, schema) {
       // A record must not name somebody else's schema unless it fits that schema.
       const codec = isStrict || !isOwn ? stored.codec() : undefined
       if (!isOwn && schema) checkMeaning(schema, schemaOf(stored), options['decimal.format'] === 'BASE64', '')
+      const { view } = checked(stored)
       return (value) => {
         const text = write(value, schema)
-        return codec?.fromJson(text, HEADER_BYTES) ?? Buffer.from('\0'.repeat(HEADER_BYTES) + text)
+        return (
+          codec?.fromJson(text, HEADER_BYTES) ??
+          Buffer.from('\0'.repeat(HEADER_BYTES) + changed(text, view?.wrap))
+        )
       }
     },
     readerOf(stored) {
@@ -47,10 +72,11 @@ export function jsonMapping(options: JsonOptions, lose: Warn): Mapping {
       const schema = schemaOf(stored)
       const read = schema && payloadReader(schema, usesDefaults)
       const hasDecimals = stored.print().includes(LOGICAL.decimal)
+      const { view } = checked(stored)
       return (bytes) => {
         if (!isUtf8(bytes.subarray(HEADER_BYTES)))
           throw new Error('The data is not JSON, because it is not UTF-8.')
-        const text = bytes.toString('utf8', HEADER_BYTES)
+        const text = changed(bytes.toString('utf8', HEADER_BYTES), view?.unwrap)
         const json = parseJson(text)
         codec?.fromJson(text, 0)
         const rounded = LONG_NUMBER.test(text)

@@ -14,8 +14,16 @@ export interface Mapping {
   readonly type: SchemaType
   /** Throws if the format cannot describe such data. */
   textOf(schema: Schema | undefined): string
-  /** Protobuf: the text whose fields keep the numbers that they have in the subject's versions. The latest version comes first. */
-  textAfter?(schema: Schema, versions: readonly Stored[]): string
+  /**
+   * The text that no reader of the subject's versions misreads. The latest version comes first, and `own` is the parsed `textOf`.
+   * `onChange` gets the name of each field that has a new scale or unit.
+   */
+  textAfter(
+    schema: Schema,
+    own: Stored,
+    versions: readonly Stored[],
+    onChange: (field: string) => void,
+  ): string
   /** Throws if the schemas do not go together. The function gets no null, and leaves room for the schema's id. */
   writerOf(stored: Stored, schema: Schema | undefined): (value: Value) => Buffer
   readerOf(stored: Stored): (bytes: Buffer) => Data
@@ -27,6 +35,12 @@ export interface Mapping {
 export interface Reading {
   readonly schema: Schema
   readonly read: (value: never) => Value
+}
+
+/** A schema that the subject has stays as it is, so that a running source keeps its id and the bytes of its keys. */
+export function isAmong(own: Stored, versions: readonly Stored[]): boolean {
+  const { text } = own.identity()
+  return versions.some((one) => one.identity().text === text)
 }
 
 export const same = (value: Value): Value => value

@@ -124,8 +124,9 @@ export function protobufReading(
   function messageReading(message: Message, path: string, depth: number): Reading {
     const members: Member[] = []
     const unions = new Map<unknown, Member[]>()
-    for (const [index, slot] of layoutOf(message).slots.entries()) {
-      const field = message.fields[index]!
+    const byNumber = new Map(message.fields.map((field) => [field.number, field]))
+    for (const slot of layoutOf(message).slots) {
+      const field = byNumber.get((slot.units?.[0] ?? slot).number)!
       const { params = {} } = (meta ? getOption(field, meta) : {}) as { params?: Record<string, string> }
       const { schema, read } = optional(
         slotReading(slot, new Map(Object.entries(params)), `${path}.${slot.name}`, depth),

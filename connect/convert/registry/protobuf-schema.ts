@@ -1,11 +1,13 @@
 /** Describes a schema of Connect as .proto text. In a subject's first version, fields are numbered in their order, as by Confluent's converter. */
 import { placeOf } from '../values.ts'
 import { within } from '../../../schemas/formats/protobuf/source.ts'
+import { UNITS } from '../../../schemas/formats/protobuf/units.ts'
 import { type Field, LOGICAL, type PrimitiveType, type Schema } from '../../plugin/data.ts'
 import { PRECISION } from './avro-schema.ts'
 import type { ProtobufOptions } from './converters.ts'
 import { isLogical, Names, validName } from './mapping.ts'
 import { FieldNumbers } from './protobuf-numbers.ts'
+import type { UnitField, UnitsOf } from './protobuf-units.ts'
 
 export const UNNAMED = 'ConnectDefault'
 /** A struct whose name begins so stands for a oneof. */
@@ -52,6 +54,7 @@ export function protobufTextOf(
   root: Schema | undefined,
   options: ProtobufOptions,
   known: ReadonlyMap<string, FieldNumbers> = new Map(),
+  unitsOf?: UnitsOf,
 ): string {
   // Data without a schema is any JSON. That takes the message Value, which only a registered schema can have.
   if (root === undefined) {
@@ -74,7 +77,7 @@ export function protobufTextOf(
     return schema.name === undefined ? `${UNNAMED}${++unnamed}` : valid(schema.name.split('.').at(-1)!)
   }
 
-  function optionsOf(schema: Schema): string {
+  function optionsOf(schema: Schema, units: string | undefined): string {
     const { name, version, parameters = {}, type } = schema
     const isOwn = !isLogical(schema)
     const params = Object.entries({
@@ -84,6 +87,7 @@ export function protobufTextOf(
       // Without its name, a sink could not tell Debezium's timestamp from a number.
       'connect.name': isOwn ? name : undefined,
       'connect.version': isOwn ? version?.toString() : undefined,
+      [UNITS]: units,
       ...Object.fromEntries(
         Object.entries(isOwn ? parameters : {}).map(([key, value]) => [PARAMETER + key, value]),
       ),
@@ -132,7 +136,7 @@ export function protobufTextOf(
       return isWrapped ? imported(`google.protobuf.${wrapper}Value`, WRAPPERS) : scalar
     }
 
-    function line({ name, schema }: Field, isInOneof = false): string {
+    function line({ name, schema, units }: UnitField, isInOneof = false): string {
       const place = `${path}.${name}`
       if (isUnion(schema) && !isInOneof)
         return `oneof ${valid(name)} { ${schema.fields.map((field) => line(field, true)).join(' ')} }`
@@ -146,10 +150,12 @@ export function protobufTextOf(
       const label =
         isScalar && schema.optional && !isInOneof && options['optional.for.nullables'] ? 'optional ' : ''
       const number = numbers.of(valid(name))
-      return `${label}${type} ${valid(name)} = ${Number(schema.parameters?.[TAG] ?? number)}${optionsOf(described)};`
+      return `${label}${type} ${valid(name)} = ${Number(schema.parameters?.[TAG] ?? number)}${optionsOf(described, units)};`
     }
 
-    const lines = fields.map((field) => line(field))
+    const lines = fields
+      .flatMap((field) => unitsOf?.(fullName, { ...field, name: valid(field.name) }) ?? field)
+      .map((field) => line(field))
     return `message ${name} {\n${[...lines, ...nested].join('\n')}\n}`
   }
 

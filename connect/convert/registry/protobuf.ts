@@ -9,13 +9,20 @@ import { type Mapping, type Reading, same, unlessSchemaless, type Warn } from '.
 import { numbersOf } from './protobuf-numbers.ts'
 import { protobufReading } from './protobuf-read.ts'
 import { protobufTextOf } from './protobuf-schema.ts'
+import { unitsAfter } from './protobuf-units.ts'
 import { protobufWriter } from './protobuf-write.ts'
 
 export function protobufMapping(options: ProtobufOptions, lose: Warn, warn?: Warn): Mapping {
   return {
     type: 'PROTOBUF',
     textOf: (schema) => protobufTextOf(schema, options),
-    textAfter: (schema, versions) => protobufTextOf(schema, options, numbersOf(versions as ProtobufSchema[])),
+    textAfter: (schema, _, versions, onChange) =>
+      protobufTextOf(
+        schema,
+        options,
+        numbersOf(versions as ProtobufSchema[]),
+        options['keep.former.types'] ? unitsAfter(versions as ProtobufSchema[], onChange) : undefined,
+      ),
     nameOf: (stored) => stored.codec().recordName,
     writerOf(stored, schema) {
       const codec = stored.codec() as ProtobufCodec

@@ -13,6 +13,7 @@ import {
   SchemaError,
   identityOfJson,
 } from '../format.ts'
+import { WRAPPER } from '../retyped.ts'
 import { Input } from './binary.ts'
 import { changesOf } from './changes.ts'
 import { Comparison } from './compare.ts'
@@ -25,6 +26,7 @@ import { dataError, MAX_DEPTH, pathOf } from './misfit.ts'
 import { isNamed, type Field, type Type } from './model.ts'
 import { parseSchema } from './parse.ts'
 import { jsonOfType, prettyText } from './print.ts'
+import { typeAfter, type Views, viewsOf } from './retyped.ts'
 
 /** A print may have these words although the text does not. */
 const ADDED_WORDS = new Set(['namespace', 'descending', 'ignore'])
@@ -34,6 +36,7 @@ export const avro: Format = { parse: (text, references) => new AvroSchema(text, 
 class AvroSchema implements Schema {
   readonly type = 'AVRO'
   readonly root: Type
+  readonly views: Views
   readonly #imported: ReadonlySet<string>
 
   constructor(text: string, references: References) {
@@ -42,6 +45,8 @@ class AvroSchema implements Schema {
     this.#imported = imported
     // A print defines each type at its first use, so it may be too deep although the text is not.
     this.#json()
+    const hasWrappers = [text, ...references.values()].some((one) => one.includes(WRAPPER))
+    this.views = hasWrappers ? viewsOf(root) : { shown: root, encoded: root, decoded: root }
   }
 
   #json(isNormalized = false): Json {
@@ -78,21 +83,40 @@ class AvroSchema implements Schema {
   }
 
   codec(options?: CodecOptions): Codec {
-    return codecOf(this.root, rootOf(options?.reader ?? this), options?.warn)
+    return codecOf(this.views, shownTypeOf(options?.reader ?? this), options?.warn)
   }
 }
 
-export function rootOf(schema: Schema): Type {
-  if (schema instanceof AvroSchema) return schema.root
+export const rootOf = (schema: Schema): Type => checked(schema).root
+
+/** The type of the codec's values. */
+export const shownTypeOf = (schema: Schema): Type => checked(schema).views.shown
+
+/** The text of `own` as a version that no reader of `versions` misreads. */
+export function avroAfter(
+  own: Schema,
+  versions: readonly Schema[],
+  onChange: (field: string) => void,
+): string {
+  const type = typeAfter(rootOf(own), versions.map(rootOf), onChange)
+  return printJson(jsonOfType(type, { isImported: () => false }))
+}
+
+function checked(schema: Schema): AvroSchema {
+  if (schema instanceof AvroSchema) return schema
   throw new SchemaError(`An Avro schema is not compatible with a schema of the type ${schema.type}.`)
 }
 
-function codecOf(writer: Type, reader: Type, warn: CodecOptions['warn']): Codec {
+function codecOf(
+  { shown: writer, encoded, decoded }: Views,
+  reader: Type,
+  warn: CodecOptions['warn'],
+): Codec {
   const { dropped, rounded } = changesOf(reader, writer)
   const rounding = `An integer was rounded, because the reader's schema has a float or a double for ${rounded.join(' and ')}. Read with the writer's type.`
   let drops = 0
   const read = decoderOf(
-    writer,
+    decoded,
     reader,
     () => warn?.(rounding),
     () => (drops += 1),
@@ -101,7 +125,7 @@ function codecOf(writer: Type, reader: Type, warn: CodecOptions['warn']): Codec 
   const isRaw = writer.kind === 'bytes'
 
   function write(value: unknown, room: number): Buffer {
-    const bytes = encode(writer, value, room, warn)
+    const bytes = encode(encoded, value, room, warn)
     if (!isRaw) return bytes
     const input = new Input(bytes, room)
     input.int()

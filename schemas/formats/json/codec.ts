@@ -7,26 +7,37 @@ import { itemsOf, membersOf } from './cases.ts'
 import type { Convert } from './connect.ts'
 import { besideOf, type Node } from './model.ts'
 import { valueOf } from './numbers.ts'
+import type { View } from './retyped.ts'
 import { faultOf, pathText } from './validate.ts'
 
 /** JSON.parse is exact for numbers of up to 15 digits, with an exponent of up to two digits. */
 const LONG_NUMBER = /\d[\d.]{15}|\d[eE][+-]?\d{3,}(?:[\s,\]}]|$)/
 
-export function jsonCodec(writer: Node, convert: Convert | undefined, recordName: string | undefined): Codec {
+export function jsonCodec(
+  writer: Node,
+  convert: Convert | undefined,
+  recordName: string | undefined,
+  view: View | undefined,
+): Codec {
   function write(json: Json, room: number): Buffer {
     const fault = faultOf(writer, json)
     if (fault !== undefined)
       throw new DataError(
         `The ${fault.path.length === 0 ? 'record' : `field ${pathText(fault.path)}`} ${fault.what}.`,
       )
-    const text = printJson(json)
+    const text = printJson(view ? view.wrap(json) : json)
     const bytes = Buffer.allocUnsafe(room + Buffer.byteLength(text)).fill(0, 0, room)
     bytes.write(text, room)
     return bytes
   }
 
+  function read(bytes: Buffer, start: number): Json {
+    const json = orDataError(() => parseJson(textOf(bytes, start)))
+    return view ? view.unwrap(json) : json
+  }
+
   function decode(bytes: Buffer, start: number): unknown {
-    const value = parseValue(textOf(bytes, start))
+    const value = view ? valueOf(read(bytes, start)) : parseValue(textOf(bytes, start))
     return convert === undefined ? value : convert(value)
   }
 
@@ -44,9 +55,7 @@ export function jsonCodec(writer: Node, convert: Convert | undefined, recordName
         room,
       ),
     toJson: (bytes, start) =>
-      printJson(
-        orDataError(() => (convert ? jsonOf(decode(bytes, start)) : parseJson(textOf(bytes, start)))),
-      ),
+      printJson(orDataError(() => (convert ? jsonOf(decode(bytes, start)) : read(bytes, start)))),
   }
 }
 

@@ -13,10 +13,10 @@ import {
 
 const NOTHING: JsonObject = new Map()
 
-const objectOf = (json: Json | undefined): JsonObject => (json instanceof Map ? json : NOTHING)
+export const objectOf = (json: Json | undefined): JsonObject => (json instanceof Map ? json : NOTHING)
 
 /** An optional value is `oneOf` null and its type. */
-function withoutNull(json: Json | undefined): JsonObject {
+export function withoutNull(json: Json | undefined): JsonObject {
   const choices = objectOf(json).get('oneOf')
   const others = Array.isArray(choices) ? choices.filter((one) => objectOf(one).get('type') !== 'null') : []
   return objectOf(others.length === 1 ? others[0] : json)
@@ -29,7 +29,7 @@ export function isStruct(schema: Json): boolean {
 }
 
 /** The title is Connect's name. Text, and a decimal that is a number, say by themselves what they are. */
-function meaningIn(schema: JsonObject): Meaning | undefined {
+export function meaningIn(schema: JsonObject): Meaning | undefined {
   if (!schema.has('connect.type') || !['integer', 'string'].includes(schema.get('type') as string))
     return undefined
   const scale = objectOf(schema.get('connect.parameters')).get('scale')
@@ -61,7 +61,8 @@ export function changesOf(
     path: string,
   ): Convert | undefined {
     const [read, written] = [withoutNull(readJson), withoutNull(writtenJson)]
-    if (read === NOTHING || written === NOTHING) return undefined
+    // A choice of several types has no single meaning.
+    if ([read, written].some((one) => one === NOTHING || one.has('oneOf'))) return undefined
     const [from, to] = [meaningIn(written), meaningIn(read)]
     misreadings.push(...misreadingOf(path, from, to, true))
     const change = meaningChange(from, to)

@@ -12,12 +12,14 @@ import {
   type Schema,
   identityOfJson,
 } from '../format.ts'
+import { WRAPPER } from '../retyped.ts'
 import { jsonCodec } from './codec.ts'
 import { compareSchemas } from './compare.ts'
 import { changesOf, type Convert, isStruct, membersOf } from './connect.ts'
 import { Defaults } from './defaults.ts'
 import type { Node } from './model.ts'
 import { parseSchema } from './parse.ts'
+import { jsonAfter, type View, viewOf } from './retyped.ts'
 import { Sameness } from './sameness.ts'
 
 class JsonSchema implements Schema {
@@ -25,11 +27,17 @@ class JsonSchema implements Schema {
   /** The schema as it was written. */
   readonly json: Json
   readonly root: Node
+  /** Undefined for a schema without wrappers. */
+  readonly view: View | undefined
+  /** The schema of the codec's values. */
+  readonly shown: JsonSchema
 
   constructor(text: string, references: References) {
     const { json, root } = parseSchema(text, references)
     this.json = json
     this.root = root
+    this.view = text.includes(WRAPPER) ? viewOf(json) : undefined
+    this.shown = this.view ? new JsonSchema(printJson(this.view.shown), references) : this
   }
 
   print({ normalize = false } = {}): string {
@@ -56,11 +64,15 @@ class JsonSchema implements Schema {
   codec({ reader }: CodecOptions = {}): Codec {
     const title = this.json instanceof Map ? this.json.get('title') : undefined
     const codec = jsonCodec(
-      this.root,
-      reader && conversionOf(checked(reader), this),
+      this.shown.root,
+      reader && conversionOf(checked(reader).shown, this.shown),
       typeof title === 'string' ? title : undefined,
+      this.view,
     )
-    return { ...codec, membersOf: (_bytes, _start, field) => membersOf(checked(reader ?? this).json, field) }
+    return {
+      ...codec,
+      membersOf: (_bytes, _start, field) => membersOf(checked(reader ?? this).shown.json, field),
+    }
   }
 }
 
@@ -76,7 +88,22 @@ function conversionOf(reader: JsonSchema, writer: JsonSchema): Convert | undefin
   }
 }
 
-function checked(schema: Schema): JsonSchema {
+/** The text of `own` as a version that no reader of `versions` misreads. */
+export function jsonSchemaAfter(
+  own: Schema,
+  versions: readonly Schema[],
+  onChange: (field: string) => void,
+): string {
+  return printJson(
+    jsonAfter(
+      checked(own).json,
+      versions.map((one) => checked(one).json),
+      onChange,
+    ),
+  )
+}
+
+export function checked(schema: Schema): JsonSchema {
   if (schema instanceof JsonSchema) return schema
   throw new SchemaError(`One schema has the type JSON, and the other has the type ${schema.type}.`)
 }

@@ -74,14 +74,16 @@ export function numberingOf(file: DescFile): Numbering {
 /** Converters put Connect's name into Confluent's option. Text and messages say by themselves what they are. */
 export function meaningOfField(field: DescField): Meaning | undefined {
   const isWrapper = /^google\.protobuf\.Int\d+Value$/.test(field.message?.typeName ?? '')
-  if (
-    field.proto.options === undefined ||
-    (!isWrapper && (field.scalar ?? ScalarType.STRING) === ScalarType.STRING)
-  )
-    return undefined
+  if (!isWrapper && (field.scalar ?? ScalarType.STRING) === ScalarType.STRING) return undefined
+  return meaningOf(paramsOf(field)['connect.name'])
+}
+
+/** The parameters in Confluent's option for fields. */
+export function paramsOf(field: DescField): Readonly<Record<string, string>> {
+  if (field.proto.options === undefined) return {}
   const meta = field.parent.file.dependencies
     .flatMap(({ extensions }) => extensions)
     .find(({ typeName, extendee }) => typeName === 'confluent.field_meta' && extendee.name === 'FieldOptions')
   const { params } = (meta ? getOption(field, meta) : {}) as { params?: Record<string, string> }
-  return meaningOf(params?.['connect.name'])
+  return params ?? {}
 }

@@ -5,6 +5,7 @@ import type { DescMessage } from '@bufbuild/protobuf'
 import { WireType } from '@bufbuild/protobuf/wire'
 import { FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
 
+import { meaningChange } from '../../../common/logical-types.ts'
 import { setMember } from '../exact-json.ts'
 import { MAX_DEPTH, Misfit, UNKNOWN, inField, layoutOf, memberOf, zeroOf } from './layout.ts'
 import type { Fields, Item, Layout, Slot } from './layout.ts'
@@ -90,6 +91,7 @@ export class Decoder {
       throw inField(error, slot)
     }
     if (layout.enumClashes.length > 0) checkEnums(layout, fields)
+    for (const [time, sources] of layout.times) joinUnits(time, sources, fields)
     return fields
   }
 
@@ -118,7 +120,7 @@ export class Decoder {
       if (wireType !== WireType.LengthDelimited) return false
       this.#entry(slot, fields[slot.name] as Fields, depth)
     } else {
-      const list = fields[slot.name] as unknown[]
+      const list = (fields[slot.name] ??= []) as unknown[]
       if (wireType === slot.wireType) list.push(this.#item(slot, undefined, depth))
       else if (wireType !== WireType.LengthDelimited || slot.type === Type.GROUP) return false
       else {
@@ -265,6 +267,20 @@ function checkEnums({ enumClashes }: Layout, fields: Fields): void {
     const member = memberOf(fields, slot)
     for (const value of slot.shape === 'single' ? [member] : Object.values(member as Fields))
       if (clashes.has(value)) throw inField(new Misfit(clashes.get(value)), slot)
+  }
+}
+
+function joinUnits(slot: Slot, sources: readonly Slot[], fields: Fields): void {
+  const source = sources.find(({ name }) => name in fields)
+  if (source === undefined) return
+  const value = fields[source.name] as number | number[]
+  for (const { name } of sources) delete fields[name]
+  const item = { ...slot, change: meaningChange(source.meaning, slot.meaning) }
+  try {
+    const counts = [value].flat().map((count) => converted(count, item))
+    setMember(fields, slot.name, slot.shape === 'list' ? counts : counts[0])
+  } catch (error) {
+    throw inField(error, slot)
   }
 }
 

@@ -12,6 +12,7 @@ import { HIDDEN_MEMBERS, visibleMembers } from '../members.ts'
 import { MAX_DEPTH, Misfit, UNKNOWN, inField, layoutOf } from './layout.ts'
 import type { Fields, Item, Layout, Slot } from './layout.ts'
 import { typeWord } from './source.ts'
+import { inUnitOf } from './units.ts'
 import { ANY, VALUE, WELL_KNOWN, hasOwnForm, isObject, typeNameOf } from './well-known.ts'
 
 /** What a scalar's method of BinaryWriter takes. An enum is its number. */
@@ -78,6 +79,7 @@ export class Encoder {
 
   #field(slot: Slot, value: unknown, depth: number): void {
     const writer = this.#writer
+    if (slot.units !== undefined) return this.#time(slot.units, value, depth)
     if (slot.shape === 'single') return this.#tagged(slot, slot.number, value, depth, slot.isImplicit)
     if (slot.shape === 'map') {
       const isMap = Object.prototype.toString.call(value) === '[object Map]'
@@ -96,6 +98,17 @@ export class Encoder {
       writer.tag(slot.number, WireType.LengthDelimited).fork()
       for (const item of value) this.#put(slot.type, this.#scalar(slot, item))
       writer.join()
+    }
+  }
+
+  #time(units: readonly Slot[], value: unknown, depth: number): void {
+    const today = units[0]!
+    this.#field(today, value, depth)
+    for (const other of units.slice(1)) {
+      if (other.meaning!.time!.kind !== today.meaning!.time!.kind || other.shape !== today.shape) continue
+      const convert = (count: unknown): bigint =>
+        inUnitOf(other, today, BigInt(this.#scalar(today, count) as number | bigint))
+      this.#field(other, Array.isArray(value) ? value.map(convert) : convert(value), depth)
     }
   }
 

@@ -10,6 +10,7 @@ import { DataError } from '../format.ts'
 import type { Meaning, MeaningChange } from '../../../common/logical-types.ts'
 import { meaningOfField } from './changes.ts'
 import { limitsOf } from './source.ts'
+import { withUnitsJoined } from './units.ts'
 
 /** The member of a value that has the bytes of the fields that the schema lacks. No field can have this name. */
 export const UNKNOWN = '$unknown'
@@ -44,6 +45,8 @@ export interface Slot extends Item {
   /** Each object inherits a member of this name, such as `constructor`. */
   readonly isInherited: boolean
   readonly meaning: Meaning | undefined
+  /** The fields that a time has after a change of its unit. Today's comes first. */
+  readonly units: readonly Slot[] | undefined
   readonly oneof: object | undefined
   /** Why the writer's field of this number cannot be read. */
   readonly clash: string | undefined
@@ -56,10 +59,13 @@ export interface Layout {
   readonly byNumber: ReadonlyMap<number, Slot>
   /** Has each field under its name in the schema, and under its JSON name. */
   readonly byName: ReadonlyMap<string, Slot>
+  readonly hasUnits: boolean
   readonly withMessages: readonly Slot[]
   readonly required: readonly Slot[]
   /** The fields whose enum has other numbers for the writer, with the reason to refuse each affected value. */
   readonly enumClashes: readonly (readonly [Slot, ReadonlyMap<unknown, string>])[]
+  /** The times that come from the first of several fields that a record has. */
+  readonly times: readonly (readonly [Slot, sources: readonly Slot[]])[]
 }
 
 const layouts = new WeakMap<DescMessage, Layout>()
@@ -67,7 +73,7 @@ const layouts = new WeakMap<DescMessage, Layout>()
 export function layoutOf(message: DescMessage): Layout {
   let layout = layouts.get(message)
   if (layout === undefined) {
-    const slots = message.fields.map(slotOf)
+    const slots = withUnitsJoined(message, message.fields.map(slotOf))
     layout = {
       slots,
       byNumber: new Map(slots.map((slot) => [slot.number, slot])),
@@ -75,9 +81,11 @@ export function layoutOf(message: DescMessage): Layout {
         ...slots.map((slot) => [slot.jsonName, slot] as const),
         ...slots.map((slot) => [slot.name, slot] as const),
       ]),
+      hasUnits: slots.some((slot) => slot.units !== undefined),
       withMessages: slots.filter((slot) => slot.message !== undefined),
       required: slots.filter((slot) => slot.isRequired),
       enumClashes: [],
+      times: [],
     }
     layouts.set(message, layout)
   }
@@ -103,6 +111,7 @@ function slotOf(field: DescField): Slot {
     isImplicit: shape === 'single' && field.presence === Presence.IMPLICIT,
     isInherited: field.name in {},
     meaning: meaningOfField(field),
+    units: undefined,
     oneof: field.oneof,
     clash: undefined,
     mayCollide: false,

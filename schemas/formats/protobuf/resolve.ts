@@ -10,6 +10,7 @@ import { meaningChange, type MeaningChange } from '../../../common/logical-types
 import { numbersText, renumbered } from './changes.ts'
 import { layoutOf, type Item, type Layout, type Slot } from './layout.ts'
 import { typeWord } from './source.ts'
+import { isTime } from './units.ts'
 
 const IF_RENUMBERED =
   "Restore the number, or read with the writer's schema. If the name was reused on purpose, mark its former number as reserved or deprecated."
@@ -17,8 +18,9 @@ const IF_RENUMBERED =
 const resolved = new WeakMap<DescMessage, WeakMap<DescMessage, Layout>>()
 
 /** The reader's layout. In its `byNumber`, each slot knows the writer's field. */
-export function layoutReading(read: DescMessage, written: DescMessage | undefined): Layout {
-  if (written === undefined || written === read) return layoutOf(read)
+export function layoutReading(read: DescMessage, written: DescMessage = read): Layout {
+  const own = layoutOf(read)
+  if (written === read && !own.hasUnits) return own
   const known = resolved.get(read) ?? resolved.set(read, new WeakMap()).get(read)!
   return known.get(written) ?? known.set(written, resolve(read, written)).get(written)!
 }
@@ -50,10 +52,19 @@ function resolve(readMessage: DescMessage, writtenMessage: DescMessage): Layout 
     for (const number of [moved.written, moved.read])
       if (writer.byNumber.has(number)) byNumber.set(number, slot)
   }
+  const times = reader.slots.flatMap((slot) => {
+    const written = writer.byNumber.get(slot.number)
+    if (!written || !(slot.units ?? written.units)) return []
+    if (!isTime(slot) || !isTime(written) || slot.shape !== written.shape) return []
+    // No field can have such a name.
+    const sources = (written.units ?? [written]).map((one) => ({ ...one, name: `$${one.name}` }))
+    for (const source of sources) byNumber.set(source.number, source)
+    return [[slot, sources] as const]
+  })
   const enumClashes = slots
     .map((slot) => [slot, enumClashesOf(slot, writer.byNumber.get(slot.number))] as const)
     .filter(([, clashes]) => clashes.size > 0)
-  return { ...reader, byNumber, enumClashes }
+  return { ...reader, byNumber, enumClashes, times }
 }
 
 /** The keys are the values as the reader decodes them. */
