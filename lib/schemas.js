@@ -278,6 +278,99 @@ var init_exact_json = __esm({
   }
 });
 
+// common/logical-types.ts
+function times(kind, unit, ...names2) {
+  const text = kind === "timestamp" ? unit : `a ${kind} in ${unit}`;
+  return names2.map((name) => [name, { text, time: { kind, unit: UNITS[unit] } }]);
+}
+function meaningOf(name, scale = "0") {
+  if (typeof name !== "string") return void 0;
+  if (name === "decimal" || name === CONNECT_DECIMAL) return { text: `the scale ${String(scale)}` };
+  return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}`, isUnknown: name !== "string" };
+}
+function meaningChange(written, read2) {
+  if (written === void 0 || read2 === void 0 || written.text === read2.text) return void 0;
+  const [from, to] = [written.time, read2.time];
+  return {
+    refusal: `was written with ${written.text}, but the reader expects ${read2.text}, and the value cannot be converted. Read it with the writer's schema`,
+    convert(value) {
+      if (from === void 0 || from.kind !== to?.kind) return void 0;
+      if (typeof value !== "bigint" && !Number.isInteger(value)) return void 0;
+      const nanos = BigInt(value) * from.unit;
+      const count2 = nanos / to.unit;
+      if (nanos % to.unit !== 0n || BigInt.asIntN(64, count2) !== count2) return void 0;
+      return Number.isSafeInteger(Number(count2)) ? Number(count2) : count2;
+    }
+  };
+}
+function misreadingOf(path, written, read2, isFromConnect) {
+  if (written?.text === read2?.text) return [];
+  const [from, to] = [written, read2].map((meaning) => meaning?.text ?? "no logical type");
+  const result = written && read2 ? "Java's reader does not convert, so it gets wrong values." : "No reader can convert that, so the values are right only if both mean the same.";
+  const what = `The ${path === "" ? "value" : `field ${path}`} has ${from} for the writer, and ${to} for the reader. ${result}`;
+  return [{ what, isCertain: [written, read2].every((one) => one && !one.isUnknown), isFromConnect }];
+}
+var UNITS, CONNECT, CONNECT_DECIMAL, DEBEZIUM, TIMES;
+var init_logical_types = __esm({
+  "common/logical-types.ts"() {
+    "use strict";
+    UNITS = { days: 86400000000000n, milliseconds: 1000000n, microseconds: 1000n, nanoseconds: 1n };
+    CONNECT = "org.apache.kafka.connect.data.";
+    CONNECT_DECIMAL = `${CONNECT}Decimal`;
+    DEBEZIUM = "io.debezium.time.";
+    TIMES = new Map([
+      ...times("timestamp", "days", "date", `${CONNECT}Date`, `${DEBEZIUM}Date`),
+      ...times("timestamp", "milliseconds", `${CONNECT}Timestamp`, `${DEBEZIUM}Timestamp`),
+      ...times("timestamp", "milliseconds", "timestamp-millis", "local-timestamp-millis"),
+      ...times(
+        "timestamp",
+        "microseconds",
+        "timestamp-micros",
+        "local-timestamp-micros",
+        `${DEBEZIUM}MicroTimestamp`
+      ),
+      ...times(
+        "timestamp",
+        "nanoseconds",
+        "timestamp-nanos",
+        "local-timestamp-nanos",
+        `${DEBEZIUM}NanoTimestamp`
+      ),
+      ...times("time of day", "milliseconds", "time-millis", `${CONNECT}Time`, `${DEBEZIUM}Time`),
+      ...times("time of day", "microseconds", "time-micros", `${DEBEZIUM}MicroTime`),
+      ...times("time of day", "nanoseconds", `${DEBEZIUM}NanoTime`),
+      ...times("duration", "microseconds", `${DEBEZIUM}MicroDuration`),
+      ...times("duration", "nanoseconds", `${DEBEZIUM}NanoDuration`)
+    ]);
+  }
+});
+
+// schemas/formats/retyped.ts
+function branchesAfter(own, formers, format, wrap2) {
+  const labelOf = (branch) => {
+    const { kinds, meaning } = format.describe(format.unwrapped(branch));
+    return [...kinds.slice(0, -1), meaning ? wordOf(meaning) : kinds.at(-1)].join("_of_");
+  };
+  const isMisread = (former) => misreadingOf("", format.describe(former).meaning, format.describe(own).meaning, true).some(
+    ({ isCertain }) => isCertain
+  );
+  const isRetyped = formers.some((one) => format.unwrapped(one) !== one);
+  if (!isRetyped && (formers.length !== 1 || !isMisread(formers[0]))) return void 0;
+  if (!formers.some((one) => format.areAlike(own, format.unwrapped(one)))) return void 0;
+  const same = formers.find((one) => labelOf(one) === labelOf(own));
+  const isBare = same !== void 0 && format.unwrapped(same) === same;
+  return [isBare ? own : wrap2(labelOf(own), same === void 0), ...formers.filter((one) => one !== same)];
+}
+var WRAPPER, wordOf;
+var init_retyped = __esm({
+  "schemas/formats/retyped.ts"() {
+    "use strict";
+    init_logical_types();
+    WRAPPER = "brokerkit.wrapper";
+    wordOf = ({ text }) => text.replace(/^(the type|the|a) /, "").replace("-", "minus_").replaceAll(/\W/g, "_");
+  }
+});
+
 // builtin:node:buffer
 var require_node_buffer = __commonJS({
   "builtin:node:buffer"(exports2, module2) {
@@ -532,74 +625,6 @@ var init_binary = __esm({
         return this.bytes.subarray(0, this.at);
       }
     };
-  }
-});
-
-// common/logical-types.ts
-function times(kind, unit, ...names2) {
-  const text = kind === "timestamp" ? unit : `a ${kind} in ${unit}`;
-  return names2.map((name) => [name, { text, time: { kind, unit: UNITS[unit] } }]);
-}
-function meaningOf(name, scale = "0") {
-  if (typeof name !== "string") return void 0;
-  if (name === "decimal" || name === CONNECT_DECIMAL)
-    return { text: `the scale ${String(scale)}`, isDecimal: true };
-  return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}`, isUnknown: name !== "string" };
-}
-function meaningChange(written, read2) {
-  if (written === void 0 || read2 === void 0 || written.text === read2.text) return void 0;
-  const [from, to] = [written.time, read2.time];
-  return {
-    refusal: `was written with ${written.text}, but the reader expects ${read2.text}, and the value cannot be converted. Read it with the writer's schema`,
-    convert(value) {
-      if (from === void 0 || from.kind !== to?.kind) return void 0;
-      if (typeof value !== "bigint" && !Number.isInteger(value)) return void 0;
-      const nanos = BigInt(value) * from.unit;
-      const count2 = nanos / to.unit;
-      if (nanos % to.unit !== 0n || BigInt.asIntN(64, count2) !== count2) return void 0;
-      return Number.isSafeInteger(Number(count2)) ? Number(count2) : count2;
-    }
-  };
-}
-function misreadingOf(path, written, read2, isFromConnect) {
-  if (written?.text === read2?.text) return [];
-  const [from, to] = [written, read2].map((meaning) => meaning?.text ?? "no logical type");
-  const result = written && read2 ? "Java's reader does not convert, so it gets wrong values." : "No reader can convert that, so the values are right only if both mean the same.";
-  const what = `The ${path === "" ? "value" : `field ${path}`} has ${from} for the writer, and ${to} for the reader. ${result}`;
-  return [{ what, isCertain: [written, read2].every((one) => one && !one.isUnknown), isFromConnect }];
-}
-var UNITS, CONNECT, CONNECT_DECIMAL, DEBEZIUM, TIMES;
-var init_logical_types = __esm({
-  "common/logical-types.ts"() {
-    "use strict";
-    UNITS = { days: 86400000000000n, milliseconds: 1000000n, microseconds: 1000n, nanoseconds: 1n };
-    CONNECT = "org.apache.kafka.connect.data.";
-    CONNECT_DECIMAL = `${CONNECT}Decimal`;
-    DEBEZIUM = "io.debezium.time.";
-    TIMES = new Map([
-      ...times("timestamp", "days", "date", `${CONNECT}Date`, `${DEBEZIUM}Date`),
-      ...times("timestamp", "milliseconds", `${CONNECT}Timestamp`, `${DEBEZIUM}Timestamp`),
-      ...times("timestamp", "milliseconds", "timestamp-millis", "local-timestamp-millis"),
-      ...times(
-        "timestamp",
-        "microseconds",
-        "timestamp-micros",
-        "local-timestamp-micros",
-        `${DEBEZIUM}MicroTimestamp`
-      ),
-      ...times(
-        "timestamp",
-        "nanoseconds",
-        "timestamp-nanos",
-        "local-timestamp-nanos",
-        `${DEBEZIUM}NanoTimestamp`
-      ),
-      ...times("time of day", "milliseconds", "time-millis", `${CONNECT}Time`, `${DEBEZIUM}Time`),
-      ...times("time of day", "microseconds", "time-micros", `${DEBEZIUM}MicroTime`),
-      ...times("time of day", "nanoseconds", `${DEBEZIUM}NanoTime`),
-      ...times("duration", "microseconds", `${DEBEZIUM}MicroDuration`),
-      ...times("duration", "nanoseconds", `${DEBEZIUM}NanoDuration`)
-    ]);
   }
 });
 
@@ -1298,8 +1323,8 @@ function integerWriter(type2) {
   const clock = clockOf(type2);
   const limit = type2.kind === "int" ? 2 ** 31 : 2 ** 63;
   return (output, given) => {
-    const isTime = clock !== void 0 && typeof given !== "number" && (typeof given === "string" || import_node_util2.types.isDate(given));
-    const value = isTime ? countOfTime(given, clock) : given;
+    const isTime2 = clock !== void 0 && typeof given !== "number" && (typeof given === "string" || import_node_util2.types.isDate(given));
+    const value = isTime2 ? countOfTime(given, clock) : given;
     if (typeof value !== "number" && typeof value !== "bigint") refuse(value, type2);
     if (value < -limit || value >= limit) throw wrongType("a number that is too large", type2);
     if (typeof value === "number" && !Number.isSafeInteger(value))
@@ -2103,29 +2128,133 @@ var init_parse = __esm({
   }
 });
 
+// schemas/formats/avro/retyped.ts
+function levelsOf(type2) {
+  const [item, second] = "items" in type2 ? withoutNull(type2.items) : [];
+  return item === void 0 || second !== void 0 ? [type2] : [type2, ...levelsOf(item)];
+}
+function withFields(root, change) {
+  const copies = /* @__PURE__ */ new Map();
+  function copyOf(type2) {
+    if (type2.kind === "union") return { ...type2, branches: type2.branches.map(copyOf) };
+    if ("items" in type2) return { ...type2, items: copyOf(type2.items) };
+    if (type2.kind !== "record") return type2;
+    if (!copies.has(type2)) {
+      const fields = [];
+      copies.set(type2, { ...type2, fields });
+      for (const field of type2.fields) fields.push(change({ ...field, type: copyOf(field.type) }, type2));
+    }
+    return copies.get(type2);
+  }
+  return copyOf(root);
+}
+function typeAfter(own, versions, onChange) {
+  const known = /* @__PURE__ */ new Map();
+  for (const version of versions)
+    withFields(version, (field, record) => {
+      known.getOrInsert(`${record.name}.${field.name}`, field.type);
+      return field;
+    });
+  return withFields(own, (field, record) => {
+    const [former, [type2, second]] = [known.get(`${record.name}.${field.name}`), withoutNull(field.type)];
+    if (former === void 0 || type2 === void 0 || second !== void 0) return field;
+    let usual = field.default;
+    const [today, ...others2] = branchesAfter(type2, withoutNull(former), AVRO, (label, isNew) => {
+      if (isNew) onChange(field.name);
+      if (usual !== void 0 && usual !== null) usual = /* @__PURE__ */ new Map([[label, usual]]);
+      return {
+        ...record,
+        name: `${record.name}_${field.name}_${label}`,
+        doc: void 0,
+        properties: /* @__PURE__ */ new Map([[WRAPPER, true]]),
+        fields: [{ ...field, name: label, type: type2, doc: void 0, default: void 0 }]
+      };
+    }) ?? [];
+    if (today === void 0) return field;
+    const branches = [...branchesOf2(field.type).map((one) => one === type2 ? today : one), ...others2];
+    return { ...field, type: unionOf(branches), default: usual };
+  });
+}
+function viewsOf(root) {
+  const viewOf2 = (choose) => withFields(root, (field) => {
+    const branches = branchesOf2(field.type);
+    if (field.type.kind !== "union" || !branches.some(isWrapper)) return field;
+    const all = branches.map((one) => AVRO.unwrapped(one));
+    const today = all.slice(0, all.some(({ kind }) => kind === "null") ? 2 : 1);
+    const [first, usual] = [branches[0], field.default];
+    return {
+      ...field,
+      type: choose(all, today),
+      default: isWrapper(first) && usual instanceof Map ? usual.get(first.fields[0].name) : usual
+    };
+  });
+  return {
+    shown: viewOf2((_, today) => today.length === 1 ? today[0] : unionOf(today)),
+    encoded: viewOf2((_, today) => unionOf(today)),
+    decoded: viewOf2(unionOf)
+  };
+}
+var isWrapper, branchesOf2, withoutNull, unionOf, AVRO;
+var init_retyped2 = __esm({
+  "schemas/formats/avro/retyped.ts"() {
+    "use strict";
+    init_logical_types();
+    init_retyped();
+    init_compare();
+    init_logical();
+    isWrapper = (type2) => type2.kind === "record" && type2.properties.has(WRAPPER) && type2.fields.length === 1;
+    branchesOf2 = (type2) => type2.kind === "union" ? type2.branches : [type2];
+    withoutNull = (type2) => branchesOf2(type2).filter(({ kind }) => kind !== "null");
+    unionOf = (branches) => ({ kind: "union", branches, properties: /* @__PURE__ */ new Map() });
+    AVRO = {
+      unwrapped: (branch) => isWrapper(branch) ? branch.fields[0].type : branch,
+      describe(type2) {
+        const levels = levelsOf(type2);
+        const item = levels.at(-1);
+        return {
+          kinds: levels.map(({ kind }) => kind),
+          meaning: item.kind === "string" ? meaningOf("string") : meaningOfType(item)
+        };
+      },
+      areAlike(a, b) {
+        const others2 = levelsOf(b);
+        return levelsOf(a).every(
+          (one, at) => others2[at] && (matches(one, others2[at]) || matches(others2[at], one))
+        );
+      }
+    };
+  }
+});
+
 // schemas/formats/avro/avro.ts
 var avro_exports = {};
 __export(avro_exports, {
   avro: () => avro,
-  rootOf: () => rootOf
+  avroAfter: () => avroAfter,
+  rootOf: () => rootOf,
+  shownTypeOf: () => shownTypeOf
 });
-function rootOf(schema) {
-  if (schema instanceof AvroSchema) return schema.root;
+function avroAfter(own, versions, onChange) {
+  const type2 = typeAfter(rootOf(own), versions.map(rootOf), onChange);
+  return printJson(jsonOfType(type2, { isImported: () => false }));
+}
+function checked(schema) {
+  if (schema instanceof AvroSchema) return schema;
   throw new SchemaError(`An Avro schema is not compatible with a schema of the type ${schema.type}.`);
 }
-function codecOf(writer, reader, warn) {
+function codecOf({ shown: writer, encoded, decoded }, reader, warn) {
   const { dropped, rounded } = changesOf(reader, writer);
   const rounding = `An integer was rounded, because the reader's schema has a float or a double for ${rounded.join(" and ")}. Read with the writer's type.`;
   let drops = 0;
   const read2 = decoderOf(
-    writer,
+    decoded,
     reader,
     () => warn?.(rounding),
     () => drops += 1
   );
   const isRaw = writer.kind === "bytes";
   function write(value, room) {
-    const bytes = encode(writer, value, room, warn);
+    const bytes = encode(encoded, value, room, warn);
     if (!isRaw) return bytes;
     const input = new Input(bytes, room);
     input.int();
@@ -2168,12 +2297,13 @@ function naming(work) {
     }
   };
 }
-var ADDED_WORDS, avro, AvroSchema;
+var ADDED_WORDS, avro, AvroSchema, rootOf, shownTypeOf;
 var init_avro = __esm({
   "schemas/formats/avro/avro.ts"() {
     "use strict";
     init_exact_json();
     init_format();
+    init_retyped();
     init_binary();
     init_changes();
     init_compare();
@@ -2186,17 +2316,21 @@ var init_avro = __esm({
     init_model();
     init_parse();
     init_print();
+    init_retyped2();
     ADDED_WORDS = /* @__PURE__ */ new Set(["namespace", "descending", "ignore"]);
     avro = { parse: (text, references) => new AvroSchema(text, references) };
     AvroSchema = class {
       type = "AVRO";
       root;
+      views;
       #imported;
       constructor(text, references) {
         const { root, imported } = parseSchema(text, references);
         this.root = root;
         this.#imported = imported;
         this.#json();
+        const hasWrappers = [text, ...references.values()].some((one) => one.includes(WRAPPER));
+        this.views = hasWrappers ? viewsOf(root) : { shown: root, encoded: root, decoded: root };
       }
       #json(isNormalized = false) {
         return jsonOfType(this.root, { isImported: (name) => this.#imported.has(name), isNormalized });
@@ -2225,9 +2359,11 @@ var init_avro = __esm({
         return changesOf(this.root, rootOf(writer)).misreadings;
       }
       codec(options) {
-        return codecOf(this.root, rootOf(options?.reader ?? this), options?.warn);
+        return codecOf(this.views, shownTypeOf(options?.reader ?? this), options?.warn);
       }
     };
+    rootOf = (schema) => checked(schema).root;
+    shownTypeOf = (schema) => checked(schema).views.shown;
   }
 });
 
@@ -2269,12 +2405,15 @@ function numberingOf(file2) {
   return { names: names2, isFromConnect: isCaptured(file2) };
 }
 function meaningOfField(field) {
-  const isWrapper = /^google\.protobuf\.Int\d+Value$/.test(field.message?.typeName ?? "");
-  if (field.proto.options === void 0 || !isWrapper && (field.scalar ?? import_protobuf.ScalarType.STRING) === import_protobuf.ScalarType.STRING)
-    return void 0;
+  const isWrapper2 = /^google\.protobuf\.Int\d+Value$/.test(field.message?.typeName ?? "");
+  if (!isWrapper2 && (field.scalar ?? import_protobuf.ScalarType.STRING) === import_protobuf.ScalarType.STRING) return void 0;
+  return meaningOf(paramsOf(field)["connect.name"]);
+}
+function paramsOf(field) {
+  if (field.proto.options === void 0) return {};
   const meta = field.parent.file.dependencies.flatMap(({ extensions }) => extensions).find(({ typeName, extendee }) => typeName === "confluent.field_meta" && extendee.name === "FieldOptions");
   const { params } = meta ? (0, import_protobuf.getOption)(field, meta) : {};
-  return meaningOf(params?.["connect.name"]);
+  return params ?? {};
 }
 var import_protobuf, import_reflect, membersOf2;
 var init_changes2 = __esm({
@@ -2357,11 +2496,40 @@ var init_source = __esm({
   }
 });
 
+// schemas/formats/protobuf/units.ts
+function withUnitsJoined(message, slots) {
+  const joined = slots.map((slot, at) => {
+    const names2 = isTime(slot) ? paramsOf(message.fields[at])[UNITS2]?.split(",") : void 0;
+    const units = names2?.flatMap((name) => slots.filter((one) => one.name === name && isTime(one)));
+    if (!units?.includes(slot)) return slot;
+    return { ...units[0], name: slot.name, jsonName: slot.jsonName, number: slot.number, units };
+  });
+  const hidden = new Set(
+    joined.flatMap(({ units = [], number: number2 }) => units.filter((one) => one.number !== number2))
+  );
+  return joined.filter((slot) => !hidden.has(slot));
+}
+function inUnitOf(to, from, count2) {
+  const [nanos, unit] = [count2 * from.meaning.time.unit, to.meaning.time.unit];
+  const [least, most] = to.limits;
+  const floor = nanos / unit - (nanos % unit < 0n ? 1n : 0n);
+  return floor < least ? least : floor > most ? most : floor;
+}
+var UNITS2, isTime;
+var init_units = __esm({
+  "schemas/formats/protobuf/units.ts"() {
+    "use strict";
+    init_changes2();
+    UNITS2 = "brokerkit.units";
+    isTime = ({ meaning, limits }) => meaning?.time !== void 0 && limits !== void 0;
+  }
+});
+
 // schemas/formats/protobuf/layout.ts
 function layoutOf(message) {
   let layout = layouts.get(message);
   if (layout === void 0) {
-    const slots = message.fields.map(slotOf);
+    const slots = withUnitsJoined(message, message.fields.map(slotOf));
     layout = {
       slots,
       byNumber: new Map(slots.map((slot) => [slot.number, slot])),
@@ -2369,9 +2537,11 @@ function layoutOf(message) {
         ...slots.map((slot) => [slot.jsonName, slot]),
         ...slots.map((slot) => [slot.name, slot])
       ]),
+      hasUnits: slots.some((slot) => slot.units !== void 0),
       withMessages: slots.filter((slot) => slot.message !== void 0),
       required: slots.filter((slot) => slot.isRequired),
-      enumClashes: []
+      enumClashes: [],
+      times: []
     };
     layouts.set(message, layout);
   }
@@ -2395,6 +2565,7 @@ function slotOf(field) {
     isImplicit: shape === "single" && field.presence === import_wkt2.FeatureSet_FieldPresence.IMPLICIT,
     isInherited: field.name in {},
     meaning: meaningOfField(field),
+    units: void 0,
     oneof: field.oneof,
     clash: void 0,
     mayCollide: false
@@ -2451,6 +2622,7 @@ var init_layout = __esm({
     init_format();
     init_changes2();
     init_source();
+    init_units();
     UNKNOWN = "$unknown";
     MAX_DEPTH3 = 100;
     layouts = /* @__PURE__ */ new WeakMap();
@@ -2462,8 +2634,9 @@ var init_layout = __esm({
 });
 
 // schemas/formats/protobuf/resolve.ts
-function layoutReading(read2, written) {
-  if (written === void 0 || written === read2) return layoutOf(read2);
+function layoutReading(read2, written = read2) {
+  const own = layoutOf(read2);
+  if (written === read2 && !own.hasUnits) return own;
   const known = resolved.get(read2) ?? resolved.set(read2, /* @__PURE__ */ new WeakMap()).get(read2);
   return known.get(written) ?? known.set(written, resolve(read2, written)).get(written);
 }
@@ -2492,8 +2665,16 @@ function resolve(readMessage, writtenMessage) {
     for (const number2 of [moved.written, moved.read])
       if (writer.byNumber.has(number2)) byNumber2.set(number2, slot);
   }
+  const times2 = reader.slots.flatMap((slot) => {
+    const written = writer.byNumber.get(slot.number);
+    if (!written || !(slot.units ?? written.units)) return [];
+    if (!isTime(slot) || !isTime(written) || slot.shape !== written.shape) return [];
+    const sources = (written.units ?? [written]).map((one) => ({ ...one, name: `$${one.name}` }));
+    for (const source of sources) byNumber2.set(source.number, source);
+    return [[slot, sources]];
+  });
   const enumClashes = slots.map((slot) => [slot, enumClashesOf(slot, writer.byNumber.get(slot.number))]).filter(([, clashes]) => clashes.size > 0);
-  return { ...reader, byNumber: byNumber2, enumClashes };
+  return { ...reader, byNumber: byNumber2, enumClashes, times: times2 };
 }
 function enumClashesOf({ enum: read2 }, written) {
   if (read2 === void 0 || written?.enum === void 0) return /* @__PURE__ */ new Map();
@@ -2540,6 +2721,7 @@ var init_resolve = __esm({
     init_changes2();
     init_layout();
     init_source();
+    init_units();
     IF_RENUMBERED = "Restore the number, or read with the writer's schema. If the name was reused on purpose, mark its former number as reserved or deprecated.";
     resolved = /* @__PURE__ */ new WeakMap();
     isInteger = ({ type: type2, limits }) => limits !== void 0 || type2 === import_wkt3.FieldDescriptorProto_Type.BOOL;
@@ -2553,6 +2735,19 @@ function checkEnums({ enumClashes }, fields) {
     const member = memberOf(fields, slot);
     for (const value of slot.shape === "single" ? [member] : Object.values(member))
       if (clashes.has(value)) throw inField(new Misfit2(clashes.get(value)), slot);
+  }
+}
+function joinUnits(slot, sources, fields) {
+  const source = sources.find(({ name }) => name in fields);
+  if (source === void 0) return;
+  const value = fields[source.name];
+  for (const { name } of sources) delete fields[name];
+  const item = { ...slot, change: meaningChange(source.meaning, slot.meaning) };
+  try {
+    const counts = [value].flat().map((count2) => converted(count2, item));
+    setMember(fields, slot.name, slot.shape === "list" ? counts : counts[0]);
+  } catch (error) {
+    throw inField(error, slot);
   }
 }
 function converted(value, { type: type2, limits, enum: enumType, change }) {
@@ -2574,6 +2769,7 @@ var init_decode2 = __esm({
     import_node_buffer2 = __toESM(require_node_buffer(), 1);
     import_wire3 = require("@bufbuild/protobuf/wire");
     import_wkt4 = require("@bufbuild/protobuf/wkt");
+    init_logical_types();
     init_exact_json();
     init_layout();
     init_resolve();
@@ -2649,6 +2845,7 @@ var init_decode2 = __esm({
           throw inField(error, slot);
         }
         if (layout.enumClashes.length > 0) checkEnums(layout, fields);
+        for (const [time, sources] of layout.times) joinUnits(time, sources, fields);
         return fields;
       }
       #empty({ slots }) {
@@ -2676,7 +2873,7 @@ var init_decode2 = __esm({
           if (wireType !== import_wire3.WireType.LengthDelimited) return false;
           this.#entry(slot, fields[slot.name], depth);
         } else {
-          const list = fields[slot.name];
+          const list = fields[slot.name] ??= [];
           if (wireType === slot.wireType) list.push(this.#item(slot, void 0, depth));
           else if (wireType !== import_wire3.WireType.LengthDelimited || slot.type === import_wkt4.FieldDescriptorProto_Type.GROUP) return false;
           else {
@@ -3081,6 +3278,7 @@ var init_encode2 = __esm({
     init_members();
     init_layout();
     init_source();
+    init_units();
     init_well_known();
     FLOAT = /^(?:NaN|-?Infinity|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
     Encoder = class _Encoder {
@@ -3134,6 +3332,7 @@ var init_encode2 = __esm({
       }
       #field(slot, value, depth) {
         const writer = this.#writer;
+        if (slot.units !== void 0) return this.#time(slot.units, value, depth);
         if (slot.shape === "single") return this.#tagged(slot, slot.number, value, depth, slot.isImplicit);
         if (slot.shape === "map") {
           const isMap = Object.prototype.toString.call(value) === "[object Map]";
@@ -3152,6 +3351,15 @@ var init_encode2 = __esm({
           writer.tag(slot.number, import_wire4.WireType.LengthDelimited).fork();
           for (const item of value) this.#put(slot.type, this.#scalar(slot, item));
           writer.join();
+        }
+      }
+      #time(units, value, depth) {
+        const today = units[0];
+        this.#field(today, value, depth);
+        for (const other of units.slice(1)) {
+          if (other.meaning.time.kind !== today.meaning.time.kind || other.shape !== today.shape) continue;
+          const convert = (count2) => inUnitOf(other, today, BigInt(this.#scalar(today, count2)));
+          this.#field(other, Array.isArray(value) ? value.map(convert) : convert(value), depth);
         }
       }
       #tagged(item, number2, value, depth, skipsZero = false) {
@@ -5488,20 +5696,24 @@ var init_cases = __esm({
 });
 
 // schemas/formats/json/codec.ts
-function jsonCodec(writer, convert, recordName) {
+function jsonCodec(writer, convert, recordName, view) {
   function write(json2, room) {
     const fault3 = faultOf(writer, json2);
     if (fault3 !== void 0)
       throw new DataError(
         `The ${fault3.path.length === 0 ? "record" : `field ${pathText(fault3.path)}`} ${fault3.what}.`
       );
-    const text = printJson(json2);
+    const text = printJson(view ? view.wrap(json2) : json2);
     const bytes = Buffer.allocUnsafe(room + Buffer.byteLength(text)).fill(0, 0, room);
     bytes.write(text, room);
     return bytes;
   }
+  function read2(bytes, start) {
+    const json2 = orDataError(() => parseJson(textOf(bytes, start)));
+    return view ? view.unwrap(json2) : json2;
+  }
   function decode4(bytes, start) {
-    const value = parseValue(textOf(bytes, start));
+    const value = view ? valueOf(read2(bytes, start)) : parseValue(textOf(bytes, start));
     return convert === void 0 ? value : convert(value);
   }
   return {
@@ -5515,9 +5727,7 @@ function jsonCodec(writer, convert, recordName) {
       orDataError(() => parseJson(text, { refusesDuplicates: true })),
       room
     ),
-    toJson: (bytes, start) => printJson(
-      orDataError(() => convert ? jsonOf(decode4(bytes, start)) : parseJson(textOf(bytes, start)))
-    )
+    toJson: (bytes, start) => printJson(orDataError(() => convert ? jsonOf(decode4(bytes, start)) : read2(bytes, start)))
   };
 }
 function propertiesAt(root, path) {
@@ -6091,13 +6301,13 @@ var init_compare3 = __esm({
 });
 
 // schemas/formats/json/connect.ts
-function withoutNull(json2) {
+function withoutNull2(json2) {
   const choices = objectOf(json2).get("oneOf");
   const others2 = Array.isArray(choices) ? choices.filter((one) => objectOf(one).get("type") !== "null") : [];
   return objectOf(others2.length === 1 ? others2[0] : json2);
 }
 function isStruct(schema) {
-  const properties = [...objectOf(withoutNull(schema).get("properties")).values()];
+  const properties = [...objectOf(withoutNull2(schema).get("properties")).values()];
   return properties.length > 0 && properties.every((property) => objectOf(property).has("connect.index"));
 }
 function meaningIn(schema) {
@@ -6108,18 +6318,18 @@ function meaningIn(schema) {
   return schema.get("title") === CONNECT_DECIMAL ? { ...meaning, base64Scale: Number(scale ?? 0) } : meaning;
 }
 function membersOf5(struct, field) {
-  const properties = objectOf(withoutNull(struct).get("properties"));
+  const properties = objectOf(withoutNull2(struct).get("properties"));
   if (field !== void 0) return membersOf5(properties.get(field));
   return Array.from(properties, ([name, json2]) => [
     name,
-    meaningIn(withoutNull(withoutNull(json2).get("items") ?? json2))
+    meaningIn(withoutNull2(withoutNull2(json2).get("items") ?? json2))
   ]);
 }
 function changesOf2(reader, writer) {
   const misreadings = [];
   function compare(readJson, writtenJson, path) {
-    const [read2, written] = [withoutNull(readJson), withoutNull(writtenJson)];
-    if (read2 === NOTHING || written === NOTHING) return void 0;
+    const [read2, written] = [withoutNull2(readJson), withoutNull2(writtenJson)];
+    if ([read2, written].some((one) => one === NOTHING || one.has("oneOf"))) return void 0;
     const [from, to] = [meaningIn(written), meaningIn(read2)];
     misreadings.push(...misreadingOf(path, from, to, true));
     const change = meaningChange(from, to);
@@ -6591,10 +6801,112 @@ var init_parse3 = __esm({
   }
 });
 
+// schemas/formats/json/retyped.ts
+function branchesOf3(property) {
+  const choices = property.get("oneOf");
+  return Array.isArray(choices) ? choices.map(objectOf) : [new Map([...property].filter(([key]) => key !== INDEX))];
+}
+function withBranches2(property, branches) {
+  const index = [...property].filter(([key]) => key === INDEX);
+  return new Map([...index, ...branches.length === 1 ? branches[0] : [["oneOf", branches]]]);
+}
+function withProperties(schema, change, path = []) {
+  if (!(schema instanceof Map) || schema.has(WRAPPER)) return schema;
+  const copy = new Map(schema);
+  const [choices, items, properties] = ["oneOf", "items", "properties"].map((key) => schema.get(key));
+  if (Array.isArray(choices))
+    copy.set(
+      "oneOf",
+      choices.map((one) => withProperties(one, change, path))
+    );
+  if (items !== void 0) copy.set("items", withProperties(items, change, [...path, null]));
+  if (!(properties instanceof Map)) return copy;
+  const changed = Array.from(properties, ([name, property]) => {
+    const inner = withProperties(property, change, [...path, name]);
+    return [name, inner instanceof Map ? change(inner, [...path, name]) : inner];
+  });
+  return copy.set("properties", new Map(changed));
+}
+function jsonAfter(own, versions, onChange) {
+  const known = /* @__PURE__ */ new Map();
+  for (const version of versions)
+    withProperties(version, (property, path) => known.getOrInsert(JSON.stringify(path), property));
+  return withProperties(own, (property, path) => {
+    const [former, branches] = [known.get(JSON.stringify(path)), branchesOf3(property)];
+    const type2 = branches.find((one) => !isNull(one));
+    const formers = former ? branchesOf3(former).filter((one) => !isNull(one)) : [];
+    const all = branchesAfter(type2, formers, JSON_SCHEMA, (label, isNew) => {
+      if (isNew) onChange(path.at(-1));
+      const wrapper2 = { type: "object", [WRAPPER]: true, required: [label], additionalProperties: false };
+      return objectOf(jsonOf(wrapper2)).set("properties", /* @__PURE__ */ new Map([[label, type2]]));
+    });
+    return all ? withBranches2(property, [...branches.filter(isNull), ...all]) : property;
+  });
+}
+function viewOf(schema) {
+  const fields = [];
+  const shown2 = withProperties(schema, (property, path) => {
+    const branches = branchesOf3(property);
+    if (!branches.some(contentOf)) return property;
+    const today = branches.find((one) => !isNull(one));
+    fields.push([path, contentOf(today)?.[0]]);
+    return withBranches2(property, [...branches.filter(isNull), JSON_SCHEMA.unwrapped(today)]);
+  });
+  const inEach = (change) => (record) => {
+    for (const [path, label] of fields) changeAt(record, path, (value) => change(value, label, path));
+    return record;
+  };
+  if (fields.length === 0) return void 0;
+  return {
+    shown: shown2,
+    wrap: inEach((value, label) => label === void 0 ? value : /* @__PURE__ */ new Map([[label, value]])),
+    unwrap: inEach((value, label, path) => {
+      const inner = value instanceof Map ? value.get(label ?? "") : label === void 0 ? value : void 0;
+      if (inner !== void 0) return inner;
+      throw new DataError(
+        `The field ${path.at(-1)} has one of its former types. Write it with the first type of its oneOf.`
+      );
+    })
+  };
+}
+function changeAt(json2, [step, ...rest], change) {
+  if (step === void 0) return json2 === null ? null : change(json2);
+  if (step === null) for (const item of Array.isArray(json2) ? json2 : []) changeAt(item, rest, change);
+  else if (json2 instanceof Map && json2.has(step)) json2.set(step, changeAt(json2.get(step), rest, change));
+  return json2;
+}
+var INDEX, isNull, contentOf, levelsOf2, kindsOf2, JSON_SCHEMA;
+var init_retyped3 = __esm({
+  "schemas/formats/json/retyped.ts"() {
+    "use strict";
+    init_logical_types();
+    init_exact_json();
+    init_format();
+    init_retyped();
+    init_connect();
+    INDEX = "connect.index";
+    isNull = (branch) => branch.get("type") === "null";
+    contentOf = (branch) => branch.has(WRAPPER) ? [...objectOf(branch.get("properties"))][0] : void 0;
+    levelsOf2 = (type2) => type2.has("items") ? [type2, ...levelsOf2(withoutNull2(type2.get("items")))] : [type2];
+    kindsOf2 = (type2) => levelsOf2(type2).map((one) => one.get("type"));
+    JSON_SCHEMA = {
+      unwrapped: (branch) => objectOf(contentOf(branch)?.[1] ?? branch),
+      describe(type2) {
+        const item = levelsOf2(type2).at(-1);
+        const isText = item.get("type") === "string" && !item.has("connect.type");
+        return { kinds: kindsOf2(type2), meaning: isText ? meaningOf("string") : meaningIn(item) };
+      },
+      areAlike: (a, b) => String(kindsOf2(a)) === String(kindsOf2(b))
+    };
+  }
+});
+
 // schemas/formats/json/json.ts
 var json_exports = {};
 __export(json_exports, {
-  json: () => json
+  checked: () => checked2,
+  json: () => json,
+  jsonSchemaAfter: () => jsonSchemaAfter
 });
 function conversionOf(reader, writer) {
   const { convert } = changesOf2(reader.json, writer.json);
@@ -6606,7 +6918,16 @@ function conversionOf(reader, writer) {
     return value;
   };
 }
-function checked(schema) {
+function jsonSchemaAfter(own, versions, onChange) {
+  return printJson(
+    jsonAfter(
+      checked2(own).json,
+      versions.map((one) => checked2(one).json),
+      onChange
+    )
+  );
+}
+function checked2(schema) {
   if (schema instanceof JsonSchema) return schema;
   throw new SchemaError(`One schema has the type JSON, and the other has the type ${schema.type}.`);
 }
@@ -6616,21 +6937,29 @@ var init_json2 = __esm({
     "use strict";
     init_exact_json();
     init_format();
+    init_retyped();
     init_codec2();
     init_compare3();
     init_connect();
     init_defaults();
     init_parse3();
+    init_retyped3();
     init_sameness();
-    JsonSchema = class {
+    JsonSchema = class _JsonSchema {
       type = "JSON";
       /** The schema as it was written. */
       json;
       root;
+      /** Undefined for a schema without wrappers. */
+      view;
+      /** The schema of the codec's values. */
+      shown;
       constructor(text, references) {
         const { json: json2, root } = parseSchema2(text, references);
         this.json = json2;
         this.root = root;
+        this.view = text.includes(WRAPPER) ? viewOf(json2) : void 0;
+        this.shown = this.view ? new _JsonSchema(printJson(this.view.shown), references) : this;
       }
       print({ normalize = false } = {}) {
         return printJson(this.json, { sortsNames: normalize });
@@ -6642,20 +6971,24 @@ var init_json2 = __esm({
         return printJson(this.json, { indent: 2 });
       }
       problemsReading(writer, options) {
-        const written = checked(writer);
+        const written = checked2(writer);
         return compareSchemas(this.root, written.root, options?.isLenient ?? isStruct(written.json));
       }
       misreadings(writer) {
-        return changesOf2(this.json, checked(writer).json).misreadings;
+        return changesOf2(this.json, checked2(writer).json).misreadings;
       }
       codec({ reader } = {}) {
         const title = this.json instanceof Map ? this.json.get("title") : void 0;
         const codec = jsonCodec(
-          this.root,
-          reader && conversionOf(checked(reader), this),
-          typeof title === "string" ? title : void 0
+          this.shown.root,
+          reader && conversionOf(checked2(reader).shown, this.shown),
+          typeof title === "string" ? title : void 0,
+          this.view
         );
-        return { ...codec, membersOf: (_bytes, _start, field) => membersOf5(checked(reader ?? this).json, field) };
+        return {
+          ...codec,
+          membersOf: (_bytes, _start, field) => membersOf5(checked2(reader ?? this).shown.json, field)
+        };
       }
     };
     json = { parse: (text, references) => new JsonSchema(text, references) };
@@ -7919,14 +8252,14 @@ async function read(settings, kind, use) {
     throw new import_config_error3.ConfigError(`${where} cannot be used: ${reason}`, isFromSystem ? { cause: error } : {});
   }
 }
-async function contentOf(path) {
+async function contentOf2(path) {
   const found = await (0, import_promises2.stat)(path);
   if (!found.isFile() || found.size > MAX_FILE_BYTES)
     throw new import_config_error3.ConfigError("it must be a file of at most 4 MiB");
   return (0, import_promises2.readFile)(path);
 }
 async function readStore(path, settings, kind) {
-  const bytes = await contentOf(path);
+  const bytes = await contentOf2(path);
   const { password } = KEYS[kind];
   const store = await readJavaStore(bytes, settings.get(password)).catch((error) => {
     throw error instanceof PasswordError ? new import_config_error3.ConfigError(`${passwordProblem(settings, password)}, or the file is damaged`) : error;
@@ -9579,7 +9912,7 @@ var SchemaSerde = class {
   }
   async deserialize(bytes, { signal } = {}) {
     if (bytes === null || bytes === void 0) return null;
-    if (!this.#readers.isPrepared(checked2(bytes))) await this.#readers.prepare([bytes], signal);
+    if (!this.#readers.isPrepared(checked3(bytes))) await this.#readers.prepare([bytes], signal);
     return this.decode(bytes);
   }
   /** Fetches the schemas of these records for `decode`. A bad record does not make it reject. */
@@ -9592,7 +9925,7 @@ var SchemaSerde = class {
   }
   /** Throws a DataError for a bad record. Outside of Streams, `prepare` must have seen the record. */
   decode(bytes) {
-    return this.#inStreams.decode(checked2(bytes));
+    return this.#inStreams.decode(checked3(bytes));
   }
   /** Only for Streams, which tells the serde its topics. Other programs call `serialize` or `encoderFor`. */
   encode(value) {
@@ -9619,7 +9952,7 @@ var SchemaSerde = class {
     return writerOf2(this.#registry, this.#type, this.#options, { topic, part });
   }
 };
-function checked2(bytes) {
+function checked3(bytes) {
   if (Buffer.isBuffer(bytes)) return bytes;
   throw new TypeError(`A serde reads a Buffer, such as record.value, but got ${kindOf3(bytes)}.`);
 }
