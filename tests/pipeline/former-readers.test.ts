@@ -97,7 +97,7 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
         // Our own serdes read and write the field in today's type.
         const { id: schemaId, bytes } = written[id]!
         const again = await serdeOf(registry, { id: schemaId }).serialize('t', await serde.deserialize(bytes))
-        expect([await rowOf(bytes), await rowOf(again!)]).toEqual([0, 1].map(() => ({ id, a: value })))
+        expect([await rowOf(bytes), await rowOf(again)]).toEqual([0, 1].map(() => ({ id, a: value })))
       }
       const pairs = written.flatMap(({ id, text: reader }) =>
         written.map(({ text: writer, bytes }) => ({
@@ -111,7 +111,7 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
         if (body === undefined) return FAILS
         const bytes = withSchemaId(pairs[at]!.id, Buffer.concat([Buffer.alloc(HEADER_BYTES), body]))
         return rowOf(bytes).then(
-          (row) => row!['a'],
+          (row) => row['a'],
           (error: Error) => (error.message.includes('one of its former types') ? FORMER : error),
         )
       })

@@ -1,16 +1,12 @@
 /** What the task does when nothing but the database is named. */
-import { INEXACT } from '../../../../common/change-headers.ts'
 import { snapshotRequests } from '../../../../connect/connectors/postgres/table-states.ts'
 import type { Fields, Schema } from '../../../../connect/plugin/data.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
 import type { PostgresServer } from '../../../support/postgres.ts'
-import { defaultScene, flagsOf, KEYLESS, ONLY_U, shortOf, X, Y } from './default-scene.ts'
+import { defaultScene, flagsOf, KEYLESS, marksOf, ONLY_U, shortOf, X, Y } from './default-scene.ts'
 import type { Task } from './task.ts'
 
 const LARGE = `ALTER TABLE t ADD body text; ALTER TABLE t ALTER body SET STORAGE EXTERNAL; UPDATE t SET body = '${X}'`
-/** The fields that each event names as inexact. */
-const marksOf = ({ records }: Task): unknown[] =>
-  records.map(({ headers }) => headers?.find(({ key }) => key === INEXACT)?.value)
 /** More changes than one batch has. */
 const FILLER = 'INSERT INTO other SELECT generate_series(1, 3000)'
 

@@ -1,6 +1,7 @@
 /** A database for each test, with the table t, and tasks that have nothing set but that database. */
 import type { Client } from 'pg'
 
+import { INEXACT } from '../../../../common/change-headers.ts'
 import type { Fields, Position, SourceRecord } from '../../../../connect/plugin/data.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
 import type { PostgresServer } from '../../../support/postgres.ts'
@@ -12,6 +13,9 @@ export const [X, Y] = ['x'.repeat(3000), 'y'.repeat(3000)]
 export const flagsOf = (task: Task): string => [...task.context.flags.values()].join('\n')
 export const shortOf = (events: string[]): string[] =>
   events.map((event) => event.replace(X, 'X').replace(Y, 'Y'))
+/** The fields that each event names as inexact. */
+export const marksOf = ({ records }: Task): unknown[] =>
+  records.map(({ headers }) => headers?.find(({ key }) => key === INEXACT)?.value)
 export const KEYLESS = 'CREATE TABLE u (id int, n int); ALTER TABLE u REPLICA IDENTITY FULL'
 export const ONLY_U = { 'table.include.list': 'public.t,public.u', 'publish.via.partition.root': 'true' }
 export const eventsOfU = ({ events, records }: Task): string[] =>

@@ -8,7 +8,18 @@ import type { PostgresServer } from '../../../support/postgres.ts'
 import { randomFrom } from '../../../support/seeded-random.ts'
 import { isSoak, SEED } from '../../../support/soak.ts'
 import { waitUntil } from '../../../support/wait-until.ts'
-import { defaultScene, eventsOfU, flagsOf, hasRead, KEYLESS, ONLY_U, shortOf, X, Y } from './default-scene.ts'
+import {
+  defaultScene,
+  eventsOfU,
+  flagsOf,
+  hasRead,
+  KEYLESS,
+  marksOf,
+  ONLY_U,
+  shortOf,
+  X,
+  Y,
+} from './default-scene.ts'
 import { TableHistory, Writer } from './table-history.ts'
 import type { Task } from './task.ts'
 
