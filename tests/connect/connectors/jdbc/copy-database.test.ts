@@ -250,6 +250,7 @@ await describeWith(postgres, 'a copy of a database', (programs) => {
     await server.query('INSERT INTO later VALUES (2); DELETE FROM whole WHERE id = 2')
     await copyHas('later', '1,2')
     await copyHas('whole', '3')
+    await waitUntil(async () => !(await status()).includes('no changes of'), 'the warning ends', 60_000)
     for (const name of ['logs', 'copy'])
       expect(JSON.stringify(await rest.tasks(name))).toMatch(/^(?!.*no changes of).*RUNNING/)
   }, 180_000)
