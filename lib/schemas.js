@@ -285,7 +285,8 @@ function times(kind, unit, ...names2) {
 }
 function meaningOf(name, scale = "0") {
   if (typeof name !== "string") return void 0;
-  if (name === "decimal" || name === CONNECT_DECIMAL) return { text: `the scale ${String(scale)}` };
+  if (name === "decimal" || name === CONNECT_DECIMAL)
+    return { text: `the scale ${String(scale)}`, isDecimal: true };
   return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}`, isUnknown: name !== "string" };
 }
 function meaningChange(written, read2) {
