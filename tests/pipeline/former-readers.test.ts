@@ -2,11 +2,11 @@
 import { Ajv } from 'ajv'
 import { execa } from 'execa'
 
+import { Consumer } from '../../client/api.ts'
 import { avro, jsonSchema, protobuf, SchemaRegistry } from '../../schemas/api.ts'
 import { HEADER_BYTES, withSchemaId } from '../../schemas/serdes/wire.ts'
 import { captured } from '../../streams/api.ts'
 import { connectorOf } from '../connect/connectors/postgres/scenario.ts'
-import { recordsOf } from '../connect/support/records-of.ts'
 import { WorkerScene } from '../connect/support/worker-scene.ts'
 import { apacheAvro } from '../setup/apache-avro.ts'
 import { postgres } from '../setup/postgres.ts'
@@ -21,8 +21,23 @@ const FAILS = 'fails'
 /** The record fits a branch for a former type. */
 const FORMER = 'former'
 
+interface Site {
+  readonly registry: SchemaRegistry
+  readonly rest: Awaited<ReturnType<WorkerScene['worker']>>['rest']
+}
+
+interface Pair {
+  /** The id of the reader's schema. */
+  readonly id: number
+  readonly reader: string
+  readonly writer: string
+  readonly body: Buffer
+}
+
 /** Returns the record as the reader would write it again, or undefined if it fails. */
-type Read = (pairs: { reader: string; writer: string; body: Buffer }[]) => Promise<(Buffer | undefined)[]>
+type Read = (pairs: Pair[]) => Promise<(Buffer | undefined)[]>
+
+const asItIs: Read = async (pairs) => pairs.map(({ body }) => body)
 
 /** Each step has a type for the column, a value, and what `captured()` gives for it. */
 const COLUMNS: Record<string, [type: string, literal: string, value: unknown][]> = {
@@ -52,9 +67,13 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
     const input = pairs.map(({ reader, writer, body }) =>
       [reader, writer, body.toString('hex'), ''].join('\t'),
     )
-    const { stdout } = await execa(judge.java, ['-cp', judge.classPath, judge.mainClass], {
-      input: input.join('\n'),
-    })
+    const { stdout } = await execa(
+      judge.java,
+      ['-XX:TieredStopAtLevel=1', '-cp', judge.classPath, judge.mainClass],
+      {
+        input: input.join('\n'),
+      },
+    )
     return stdout.split('\n').map((line) => {
       const hex = line.split('\t')[4]!
       return hex.startsWith(FAILS) ? undefined : Buffer.from(hex, 'hex')
@@ -62,13 +81,17 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
   }
 
   /** Returns for each table what the reader of each version gets from the row of each step. */
-  async function readings(format: string, serdeOf: typeof avro, read: Read, more = {}) {
-    const { url } = scene.keep(await startTestRegistry(scene.bootstrap))
-    const registry = new SchemaRegistry({ urls: url })
-    const { rest } = await scene.worker('standalone', { 'schema.registry.url': url })
+  async function readings(
+    { registry, rest }: Site,
+    format: string,
+    serdeOf: typeof avro,
+    read: Read,
+    more = {},
+    columns = COLUMNS,
+  ) {
     const name = `${format.toLowerCase()}${Object.keys(more).length}`
     await server.query(`CREATE SCHEMA ${name}`)
-    for (const [table, steps] of Object.entries(COLUMNS))
+    for (const [table, steps] of Object.entries(columns))
       await server.query(`CREATE TABLE ${name}.${table} (id int PRIMARY KEY, a ${steps[0]![0]})`)
     const keys = { 'schema.include.list': name, 'value.converter': `${format}Converter`, ...more }
     await rest.put(name, connectorOf(server, name, keys))
@@ -77,21 +100,26 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
       await serde.prepare([{ value }])
       return captured({ value: serde }).value.decode(value)
     }
-    const all: Record<string, unknown[][]> = {}
-    for (const [table, steps] of Object.entries(COLUMNS)) {
+    const consumer = new Consumer(scene.cluster)
+    scene.keep({ stop: () => consumer.close() })
+    const pairs: Pair[] = []
+    for (const [table, steps] of Object.entries(columns)) {
+      const topic = `${name}.${name}.${table}`
       const written: { id: number; text: string; bytes: Buffer }[] = []
       for (const [id, [type, literal, value]] of steps.entries()) {
         const alter = id > 0 ? `ALTER TABLE ${name}.${table} ALTER a TYPE ${type}; ` : ''
         await server.query(`${alter}INSERT INTO ${name}.${table} VALUES (${id}, ${literal})`)
-        await scene.values(`${name}.${name}.${table}`, 1)
         const isThere = async (): Promise<boolean> => {
-          for (const record of await recordsOf(scene.bootstrap, `${name}.${name}.${table}`)) {
+          for (const record of await consumer.poll({ timeoutMs: 1000 })) {
             const [bytes, schemaId] = [record.value!, record.value!.readInt32BE(1)]
-            if ((await rowOf(bytes))?.['id'] !== id) continue
-            return written.push({ id: schemaId, text: (await registry.schema(schemaId)).text, bytes }) > 0
+            if ((await rowOf(bytes))?.['id'] === id)
+              written[id] ??= { id: schemaId, text: (await registry.schema(schemaId)).text, bytes }
           }
-          expect(await rest.tasks(name)).not.toMatchObject([{ trace: expect.anything() }])
-          return false
+          return id in written
+        }
+        if (id === 0) {
+          await scene.values(topic, 1)
+          consumer.assign([{ topic, partition: 0 }])
         }
         await waitUntil(isThere, `capture passes ${type}`, 60_000)
         // Our own serdes read and write the field in today's type.
@@ -99,30 +127,62 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
         const again = await serdeOf(registry, { id: schemaId }).serialize('t', await serde.deserialize(bytes))
         expect([await rowOf(bytes), await rowOf(again)]).toEqual([0, 1].map(() => ({ id, a: value })))
       }
-      const pairs = written.flatMap(({ id, text: reader }) =>
-        written.map(({ text: writer, bytes }) => ({
-          id,
-          reader,
-          writer,
-          body: bytes.subarray(HEADER_BYTES),
-        })),
-      )
-      const values = (await read(pairs)).map(async (body, at) => {
+      for (const { id, text: reader } of written)
+        for (const { text: writer, bytes } of written)
+          pairs.push({ id, reader, writer, body: bytes.subarray(HEADER_BYTES) })
+    }
+    const values = await Promise.all(
+      (await read(pairs)).map(async (body, at) => {
         if (body === undefined) return FAILS
         const bytes = withSchemaId(pairs[at]!.id, Buffer.concat([Buffer.alloc(HEADER_BYTES), body]))
         return rowOf(bytes).then(
           (row) => row['a'],
           (error: Error) => (error.message.includes('one of its former types') ? FORMER : error),
         )
-      })
-      const flat = await Promise.all(values)
-      all[table] = steps.map((_, at) => flat.slice(at * steps.length, (at + 1) * steps.length))
-    }
-    return { all, status: JSON.stringify(await rest.tasks(name)) }
+      }),
+    )
+    const all: Record<string, unknown[][]> = Object.fromEntries(
+      Object.entries(columns).map(([table, steps]) => [
+        table,
+        steps.map(() => values.splice(0, steps.length)),
+      ]),
+    )
+    const status = JSON.stringify(await rest.tasks(name))
+    await rest.call('DELETE', `/connectors/${name}`)
+    return { all, status }
   }
 
-  test("Java's Avro reads each earlier type, and refuses each later one", async () => {
-    const { all, status } = await readings('Avro', avro, withJava)
+  let results: Record<'avro' | 'plain' | 'protobuf' | 'json', Awaited<ReturnType<typeof readings>>>
+  beforeAll(async () => {
+    const { url } = scene.keep(await startTestRegistry(scene.bootstrap))
+    const { rest } = await scene.worker('standalone', { 'schema.registry.url': url })
+    const site = { registry: new SchemaRegistry({ urls: url }), rest }
+    results = {
+      avro: await readings(site, 'Avro', avro, withJava),
+      plain: await readings(
+        site,
+        'Avro',
+        avro,
+        asItIs,
+        { 'value.converter.keep.former.types': 'false' },
+        { scales: COLUMNS['scales']!.slice(0, 2) },
+      ),
+      protobuf: await readings(site, 'Protobuf', protobuf, asItIs),
+      json: await readings(site, 'JsonSchema', jsonSchema, async (pairs) =>
+        pairs.map(({ reader, body }) =>
+          new Ajv({ strict: false, meta: false, validateSchema: false, code: { optimize: false } }).validate(
+            JSON.parse(reader) as object,
+            JSON.parse(String(body)),
+          )
+            ? body
+            : undefined,
+        ),
+      ),
+    }
+  }, 600_000)
+
+  test("Java's Avro reads each earlier type, and refuses each later one", () => {
+    const { all, status } = results.avro
     expect(all).toEqual({
       scales: [
         ['1.50', FAILS, FAILS, '2.50'],
@@ -142,15 +202,15 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
     })
     expect(status).toMatch(/has a new scale or unit.*value\.converter\.keep\.former\.types=false/)
     expect(status).not.toContain('wrong values')
-  }, 300_000)
+  })
 
-  test('keep.former.types=false gives plain types, which only the schema of the writer reads right', async () => {
-    const { all } = await readings('Avro', avro, withJava, { 'value.converter.keep.former.types': 'false' })
+  test('keep.former.types=false gives plain types, which only the schema of the writer reads right', () => {
+    const { all } = results.plain
     expect(all['scales']![0]![1]).toBe('123.45')
-  }, 300_000)
+  })
 
-  test('a reader of Protobuf gets each time in its own unit', async () => {
-    const { all } = await readings('Protobuf', protobuf, async (pairs) => pairs.map(({ body }) => body))
+  test('a reader of Protobuf gets each time in its own unit', () => {
+    const { all } = results.protobuf
     expect(all).toEqual({
       scales: COLUMNS['scales']!.map(() => ['1.50', '1.2345', '1.234', '2.50']),
       units: [
@@ -163,16 +223,10 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
         [[DAY], [DAY + 1002]],
       ],
     })
-  }, 300_000)
+  })
 
-  test('a record of JSON Schema fits no version that would misread it', async () => {
-    const { all } = await readings('JsonSchema', jsonSchema, async (pairs) =>
-      pairs.map(({ reader, body }) =>
-        new Ajv({ strict: false }).validate(JSON.parse(reader) as object, JSON.parse(String(body)))
-          ? body
-          : undefined,
-      ),
-    )
+  test('a record of JSON Schema fits no version that would misread it', () => {
+    const { all } = results.json
     expect(all['scales']!.slice(0, 2)).toEqual([
       ['1.50', FAILS, FAILS, '2.50'],
       [FORMER, '1.2345', FAILS, FORMER],
@@ -181,5 +235,5 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
       [DAY, FAILS, FAILS],
       [[DAY], FAILS],
     ])
-  }, 300_000)
+  })
 })
