@@ -152,12 +152,11 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
     return { all, status }
   }
 
-  let results: Record<'avro' | 'plain' | 'protobuf' | 'json', Awaited<ReturnType<typeof readings>>>
-  beforeAll(async () => {
+  async function readAll() {
     const { url } = scene.keep(await startTestRegistry(scene.bootstrap))
     const { rest } = await scene.worker('standalone', { 'schema.registry.url': url })
     const site = { registry: new SchemaRegistry({ urls: url }), rest }
-    results = {
+    return {
       avro: await readings(site, 'Avro', avro, withJava),
       plain: await readings(
         site,
@@ -179,10 +178,13 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
         ),
       ),
     }
-  }, 600_000)
+  }
+  /** The tests share one worker and one registry. */
+  let started: ReturnType<typeof readAll> | undefined
+  const results = () => (started ??= readAll())
 
-  test("Java's Avro reads each earlier type, and refuses each later one", () => {
-    const { all, status } = results.avro
+  test("Java's Avro reads each earlier type, and refuses each later one", async () => {
+    const { all, status } = (await results()).avro
     expect(all).toEqual({
       scales: [
         ['1.50', FAILS, FAILS, '2.50'],
@@ -202,15 +204,15 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
     })
     expect(status).toMatch(/has a new scale or unit.*value\.converter\.keep\.former\.types=false/)
     expect(status).not.toContain('wrong values')
-  })
+  }, 600_000)
 
-  test('keep.former.types=false gives plain types, which only the schema of the writer reads right', () => {
-    const { all } = results.plain
+  test('keep.former.types=false gives plain types, which only the schema of the writer reads right', async () => {
+    const { all } = (await results()).plain
     expect(all['scales']![0]![1]).toBe('123.45')
-  })
+  }, 600_000)
 
-  test('a reader of Protobuf gets each time in its own unit', () => {
-    const { all } = results.protobuf
+  test('a reader of Protobuf gets each time in its own unit', async () => {
+    const { all } = (await results()).protobuf
     expect(all).toEqual({
       scales: COLUMNS['scales']!.map(() => ['1.50', '1.2345', '1.234', '2.50']),
       units: [
@@ -223,10 +225,10 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
         [[DAY], [DAY + 1002]],
       ],
     })
-  })
+  }, 600_000)
 
-  test('a record of JSON Schema fits no version that would misread it', () => {
-    const { all } = results.json
+  test('a record of JSON Schema fits no version that would misread it', async () => {
+    const { all } = (await results()).json
     expect(all['scales']!.slice(0, 2)).toEqual([
       ['1.50', FAILS, FAILS, '2.50'],
       [FORMER, '1.2345', FAILS, FORMER],
@@ -235,5 +237,5 @@ await describeWith(both(postgres, apacheAvro), 'after a new scale or unit', ([pr
       [DAY, FAILS, FAILS],
       [[DAY], FAILS],
     ])
-  })
+  }, 600_000)
 })
