@@ -9,7 +9,7 @@ import { shortName } from './sources.ts'
 import type { Words } from './words.ts'
 
 /** The CPU seconds that 30 minutes leave after `npm ci`, `npm run check` and `npm test`. */
-export const CI_BUDGET = 1550
+export const CI_BUDGET = 1300
 
 /** Returns the suites in the order in which they will run. `named` are the suites whose paths match the patterns. */
 export function chooseSuites(
