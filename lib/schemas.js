@@ -3536,6 +3536,7 @@ var init_codec = __esm({
   "schemas/formats/protobuf/codec.ts"() {
     "use strict";
     import_wire5 = require("@bufbuild/protobuf/wire");
+    init_logical_types();
     init_exact_json();
     init_format();
     init_decode2();
@@ -3543,6 +3544,7 @@ var init_codec = __esm({
     init_layout();
     init_present();
     init_source();
+    init_well_known();
     BEFORE_MAPS = "Clients differ in whether message indexes count maps. Declare nested messages before the maps, and all clients agree.";
     ProtobufCodec = class {
       recordName;
@@ -3600,7 +3602,10 @@ var init_codec = __esm({
       membersOf(bytes, start, field) {
         const whole = this.#readerOf(this.#messageAt(new Decoder(bytes, start), bytes));
         const message = field === void 0 ? whole : layoutOf(whole).byName.get(field)?.message;
-        return message ? layoutOf(message).slots.map(({ name, meaning }) => [name, meaning]) : [];
+        return (message ? layoutOf(message).slots : []).map((slot) => [
+          slot.name,
+          slot.message?.typeName === DECIMAL ? meaningOf("decimal") : slot.meaning
+        ]);
       }
       /** For converters: the record's message, and its fields. Well-known types are objects of their fields here. */
       decodeFields(bytes, start) {

@@ -3,7 +3,7 @@ import type { DescMessage } from '@bufbuild/protobuf'
 import { BinaryWriter } from '@bufbuild/protobuf/wire'
 import type { DescriptorProto } from '@bufbuild/protobuf/wkt'
 
-import type { Members } from '../../../common/logical-types.ts'
+import { meaningOf, type Members } from '../../../common/logical-types.ts'
 import { JsonError, jsonOf, parseJson, printJson, setMember, type Json, JsonNumber } from '../exact-json.ts'
 import { DataError, SchemaError, type Codec, type CodecOptions } from '../format.ts'
 import { Decoder } from './decode.ts'
@@ -12,6 +12,7 @@ import type { LinkedFile } from './files.ts'
 import { MAX_DEPTH, Misfit, asDataError, layoutOf, type Fields } from './layout.ts'
 import { present, type Style } from './present.ts'
 import { messagesOf } from './source.ts'
+import { DECIMAL } from './well-known.ts'
 
 const BEFORE_MAPS =
   'Clients differ in whether message indexes count maps. Declare nested messages before the maps, and all clients agree.'
@@ -82,7 +83,10 @@ export class ProtobufCodec implements Codec {
   membersOf(bytes: Buffer, start: number, field?: string): Members {
     const whole = this.#readerOf(this.#messageAt(new Decoder(bytes, start), bytes))
     const message = field === undefined ? whole : layoutOf(whole).byName.get(field)?.message
-    return message ? layoutOf(message).slots.map(({ name, meaning }) => [name, meaning]) : []
+    return (message ? layoutOf(message).slots : []).map((slot) => [
+      slot.name,
+      slot.message?.typeName === DECIMAL ? meaningOf('decimal') : slot.meaning,
+    ])
   }
 
   /** For converters: the record's message, and its fields. Well-known types are objects of their fields here. */

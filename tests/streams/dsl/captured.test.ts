@@ -246,6 +246,19 @@ describe('a foreign key finds an equal key', () => {
     driver.close()
   })
 
+  test('with Protobuf', async () => {
+    const schema =
+      'syntax = "proto3"; import "confluent/type/decimal.proto"; message Key { confluent.type.Decimal id = 1; }'
+    const [registry, builder] = [new SchemaRegistry({ urls: 'http://127.0.0.1:1' }), new StreamsBuilder()]
+    define(builder, { key: protobuf(registry) })
+    const driver = await TestDriver.open(builder.build(), {
+      topics: { customers: { key: protobuf(registry, { schema }) } },
+    })
+    driver.input('customers').pipe({}, { key: { id: '1.00' } })
+    expect(['1', '1.000', 1].map((to) => finds(driver, to))).toEqual([true, true, true])
+    driver.close()
+  })
+
   test('with Avro', async () => {
     const type = { type: 'bytes', logicalType: 'decimal', precision: 9, scale: 2 }
     const schema = { type: 'record', name: 'Key', fields: [{ name: 'id', type }] }
