@@ -78,6 +78,7 @@ export class ConsumerGroupScript {
     const names = (options.get('assignors') ?? 'uniform,range').split(',') as (keyof typeof ASSIGNORS)[]
     return {
       initialRebalanceDelayMs: 0,
+      partitionCountOf: () => 0,
       minSessionTimeoutMs: 6000,
       maxSessionTimeoutMs: 1_800_000,
       maxSize: Number(options.get('classic-max-size') ?? 100),

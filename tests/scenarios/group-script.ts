@@ -48,6 +48,7 @@ export class GroupScript {
   constructor() {
     this.#settings = {
       initialRebalanceDelayMs: 3000,
+      partitionCountOf: () => 0,
       minSessionTimeoutMs: 6000,
       maxSessionTimeoutMs: 1_800_000,
       maxSize: 100,

@@ -41,7 +41,7 @@ import { Outbox } from './outbox.ts'
 import { type ClassicDescription, describeClassic } from './description.ts'
 import { failedJoin, failedSync, type Member, NO_ASSIGNMENT, Roster } from './roster.ts'
 import type { GroupStateRecord, StoredGroup } from './state-records.ts'
-import { subscriptionsOf } from './subscriptions.ts'
+import { isAssignmentOutdated, subscriptionsOf } from './subscriptions.ts'
 
 const REBALANCE_TIMER = 'rebalance'
 
@@ -252,7 +252,7 @@ export class ClassicGroup implements GroupMachine {
 
   /**
    * Puts a new process in the place of a static member. In a stable group the other members do not notice, unless the
-   * new process changes the group's protocol.
+   * new process changes the group's protocol, or its topics no longer fit the assignment.
    */
   #replaceStatic(member: Member, id: string, message: JoinMessage): void {
     const before = { ...member }
@@ -261,7 +261,11 @@ export class ClassicGroup implements GroupMachine {
     this.#sessions.rename(member, id)
     this.#sessions.update(member, message)
     this.#sessions.touch(member)
-    if (this.#state === 'Stable' && this.#roster.preferredProtocol() === this.#roster.protocolName) {
+    if (
+      this.#state === 'Stable' &&
+      this.#roster.preferredProtocol() === this.#roster.protocolName &&
+      !isAssignmentOutdated(this.#roster, member, this.#settings.partitionCountOf)
+    ) {
       this.#store(
         (each) => each.assignment,
         (error) => this.#finishReplacement(member, before, leaderBefore, message, error),

@@ -32,6 +32,7 @@ export function groupSettings(
     maxSessionTimeoutMs: config.get('group.max.session.timeout.ms'),
     maxSize: config.get('group.max.size'),
     newUuid,
+    partitionCountOf: (topic) => metadata.image.topics.get(topic)?.partitions.length ?? 0,
     consumer: consumerSettings(config, metadata, topics),
   }
 }

@@ -6,9 +6,7 @@
 import { isDeepStrictEqual } from 'node:util'
 
 import { KafkaError } from '../../../common/protocol/errors.ts'
-import { ByteReader } from '../../../common/protocol/reader.ts'
 import { LongMessageError } from '../../../common/protocol/steps.ts'
-import { ConsumerProtocolAssignment } from '../../../common/protocol/records/consumer-protocol.ts'
 import { type Assignment, withEpoch } from './consumer/assignment.ts'
 import { CONSUMER_PROTOCOL_TYPE, encodeAssignment } from './consumer/classic-requests.ts'
 import { type ClassicMembership, type ConsumerMember, newMember } from './consumer/member.ts'
@@ -18,7 +16,7 @@ import { hashTopics, NO_TOPICS } from './consumer/topic-hash.ts'
 import type { TopicsView } from './consumer/topics-view.ts'
 import { type Member, NO_ASSIGNMENT, Roster } from './roster.ts'
 import { MAX_TOPICS } from './subscribed-names.ts'
-import { decodeSubscriptions, type Subscription } from './subscriptions.ts'
+import { decodeAssignment, decodeSubscriptions, type Subscription } from './subscriptions.ts'
 
 /**
  * Converts a classic group into the roster of a consumer group. Set `isRebalancing` if the classic group is not
@@ -102,11 +100,7 @@ function toConsumerMember(member: Member, subscription: Subscription, classic: R
 /** The member's partitions by topic id, without those of deleted topics. A member that has only joined has none. */
 function readAssignment(groupId: string, { assignment }: Member, topics: TopicsView): Assignment {
   if (assignment.length === 0) return new Map()
-  const { assignedPartitions, userData } = readOr(groupId, () => {
-    const reader = new ByteReader(assignment)
-    const version = Math.min(reader.int16(), ConsumerProtocolAssignment.versions.max)
-    return ConsumerProtocolAssignment.decode(version, reader)
-  })
+  const { assignedPartitions, userData } = readOr(groupId, () => decodeAssignment(assignment))
   if (userData !== null && userData.length > 0) {
     throw cannotUpgrade(
       groupId,

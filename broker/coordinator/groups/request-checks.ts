@@ -27,6 +27,8 @@ export interface GroupSettings {
   readonly maxSize: number
   /** Makes the unique part of member ids. */
   readonly newUuid: () => string
+  /** 0 for an unknown topic. */
+  readonly partitionCountOf: (topic: string) => number
 }
 
 /** The parts of a group that the rules need. */

@@ -1,9 +1,12 @@
 /** Finds the topics that members of a classic group read, from the subscriptions in their protocol metadata. */
 import { ByteReader } from '../../../common/protocol/reader.ts'
-import { ConsumerProtocolSubscription } from '../../../common/protocol/records/consumer-protocol.ts'
+import {
+  ConsumerProtocolAssignment,
+  ConsumerProtocolSubscription,
+} from '../../../common/protocol/records/consumer-protocol.ts'
 import type { DecodedMessage } from '../../../common/protocol/schema.ts'
 import type { Subscriptions } from './group-machine.ts'
-import type { Roster } from './roster.ts'
+import type { Member, Roster } from './roster.ts'
 
 /** The protocol type of consumers. Only their metadata can be read. */
 export const CONSUMER = 'consumer'
@@ -37,17 +40,45 @@ export function decodeSubscriptions(all: readonly Buffer[]): Subscription[] {
   })
 }
 
+/** Throws if the bytes are not an assignment. */
+export function decodeAssignment(assignment: Buffer): DecodedMessage<typeof ConsumerProtocolAssignment> {
+  const reader = new ByteReader(assignment)
+  const version = Math.min(reader.int16(), ConsumerProtocolAssignment.versions.max)
+  return ConsumerProtocolAssignment.decode(version, reader)
+}
+
+/** Whether the member holds a topic that it no longer reads, or nobody has a partition of a topic that it reads. False if that is not known. */
+export function isAssignmentOutdated(
+  roster: Roster,
+  member: Member,
+  partitionCountOf: (topic: string) => number,
+): boolean {
+  if (roster.protocolType !== CONSUMER) return false
+  const assignedTo = ({ assignment }: Member): { topic: string; partitions: readonly number[] }[] =>
+    assignment.length === 0 ? [] : [...decodeAssignment(assignment).assignedPartitions]
+  try {
+    const topics = new Set(decodeSubscriptions([metadataOf(member, roster)])[0]!.topics)
+    if (assignedTo(member).some(({ topic, partitions }) => partitions.length > 0 && !topics.has(topic)))
+      return true
+    const counts = new Map<string, number>()
+    for (const { topic, partitions } of roster.all().flatMap(assignedTo))
+      counts.set(topic, (counts.get(topic) ?? 0) + partitions.length)
+    return topics.values().some((topic) => (counts.get(topic) ?? 0) < partitionCountOf(topic))
+  } catch {
+    return false
+  }
+}
+
+/** A member that has just joined may lack the agreed protocol. */
+function metadataOf({ protocols }: Member, { protocolName }: Roster): Buffer {
+  return (protocols.find(({ name }) => name === protocolName) ?? protocols[0]!).metadata
+}
+
 /** The topics that the members read. Has every topic if that is not known. */
 export function subscriptionsOf(roster: Roster): Subscriptions {
   if (roster.size === 0) return NO_TOPICS
   if (roster.protocolType !== CONSUMER) return ALL_TOPICS
-  // A member that has just joined may lack the agreed protocol.
-  const all = roster
-    .all()
-    .map(
-      ({ protocols }) =>
-        (protocols.find(({ name }) => name === roster.protocolName) ?? protocols[0]!).metadata,
-    )
+  const all = roster.all().map((member) => metadataOf(member, roster))
   try {
     return new Set(decodeSubscriptions(all).flatMap(({ topics }) => topics))
   } catch {

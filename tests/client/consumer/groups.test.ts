@@ -144,6 +144,23 @@ describe.each(Object.entries(KINDS))('%s members', (kind, ofKind) => {
     })
   })
 
+  test('that are static get the topics and partitions that are new when they return', async () => {
+    const [one, two] = [await scene.topic([]), await scene.topic(['other topic'])]
+    const options = { ...newGroup(), groupInstanceId: 'one' }
+    const first = scene.member(one, options)
+    await first.has(1)
+    await first.consumer.close()
+    const second = scene.member([one, two], options)
+    await second.reads('other topic')
+    await second.consumer.close()
+    await createPartitions(scene.cluster, [{ name: one, count: 2 }])
+    await scene.wire.write(one, 1, ['grown'])
+    await scene.cluster.metadata([one])
+    const third = scene.member([one, two], options)
+    await third.reads('grown')
+    expect(third.partitions).toHaveLength(3)
+  })
+
   test('follow a pattern while topics appear, grow, go and come again', async () => {
     const prefix = `${scene.name()}-`
     const member = scene.member(new RegExp(`^${prefix}`, 'g'), newGroup({ metadataMaxAgeMs: 50 }))

@@ -44,6 +44,7 @@ class Watch {
     let uuid = 0
     this.#group = new ClassicGroup('g', {
       initialRebalanceDelayMs: 3000,
+      partitionCountOf: () => 0,
       minSessionTimeoutMs: 1,
       maxSessionTimeoutMs: 100_000,
       maxSize: 4,

@@ -89,6 +89,7 @@ class Watch {
   #lastTicket = 0
   readonly #settings: MixedGroupSettings = {
     initialRebalanceDelayMs: 0,
+    partitionCountOf: () => 0,
     minSessionTimeoutMs: 1,
     maxSessionTimeoutMs: 100_000,
     maxSize: 10,
