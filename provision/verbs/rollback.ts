@@ -51,5 +51,8 @@ export const rollback = verb<AcceptUnavailable & { readonly preview?: true }>({
       json: { ok: true, ...result, changed: result.changes.length + result.deeds.length },
     }
   },
-  local: { instead: 'run stop, check out the older version, then npm run provision' },
+  local: {
+    instead:
+      'read "Before you roll back" in CHANGELOG.md, run stop, check out the older version, then npm ci and npm run provision',
+  },
 })
