@@ -129,7 +129,7 @@ export class TableWatch {
   /** Whether new tables get the events of their early rows. */
   get readsEarlyRows(): boolean {
     const [{ settings }, { publication }] = [this.#context, this.#last]
-    return readsUnsent(settings) && publication.isOwn && isKeptUp(publication, settings)
+    return readsUnsent(settings) && isKeptUp(publication, settings)
   }
 
   /** Whether table.include.list only names tables that the last look has seen, so that no other name can be captured. */
@@ -396,7 +396,7 @@ export class TableWatch {
       !shape.columns.some(({ isFilled }) => isFilled)
     const { settings } = this.#context
     // Its first rows are changes that the slot lacks only because the task has published the table late.
-    const isLate = isYoung && !state && look.publication.isOwn && isKeptUp(look.publication, settings)
+    const isLate = isYoung && !state && isKeptUp(look.publication, settings)
     // Only the stream applies the publication's filters, and follows signals.
     const needsStream = listed.hasColumnList || listed.published?.rowfilter || isSignalTable(settings, listed)
     if (this.readsEarlyRows && !isKnown && !needsStream) this.#states.update(table, { early: 0 })

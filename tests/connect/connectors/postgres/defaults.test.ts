@@ -8,6 +8,7 @@ import { startPostgres } from '../../../support/postgres.ts'
 import { describeWith } from '../../../support/requires.ts'
 import { randomFrom } from '../../../support/seeded-random.ts'
 import { waitUntil } from '../../../support/wait-until.ts'
+import type { RestClient } from '../../support/rest-client.ts'
 import { WorkerScene } from '../../support/worker-scene.ts'
 import { connectorOf } from './scenario.ts'
 import { readTopics } from './topic-reader.ts'
@@ -171,5 +172,65 @@ await describeWith(postgres, 'change capture without options', (programs) => {
     })
     expect(JSON.stringify(await rest.tasks('old'))).not.toMatch(/warnings|trace/)
     expect(await server.query('SELECT puballtables FROM pg_publication')).toEqual([{ puballtables: true }])
+  }, 400_000)
+
+  test('a filtered publication of the last release gives new tables all events, also around a rollback', async () => {
+    const server = scene.keep(await startPostgres(programs))
+    await server.query('CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (0)')
+    unpackFormerRelease(`${scene.folder}/release`)
+    const startFormer = () =>
+      scene.process('distributed', { 'connector.isolation': 'none' }, `${scene.folder}/release`)
+    const eventsOf = async (table: string, count: number): Promise<string> =>
+      (await scene.values(`crm.public.${table}`, count))
+        .flatMap((value) => JSON.parse(value)?.payload ?? [])
+        .map(({ op, before, after }) => op + (after ?? before).id)
+        .join()
+    const fill = (table: string) =>
+      server.query(`CREATE TABLE ${table} (id int PRIMARY KEY, v text); COMMIT; INSERT INTO ${table} VALUES (1), (2); COMMIT;
+        UPDATE ${table} SET v = 'z' WHERE id = 1; COMMIT; DELETE FROM ${table} WHERE id = 2`)
+    /** Inserts a row, and waits until the offsets are past it. */
+    async function pass(rest: RestClient, id: number): Promise<void> {
+      await server.query(`INSERT INTO t VALUES (${id})`)
+      const [end] = await server.query<{ lsn: number }>(
+        `SELECT (pg_current_wal_lsn() - '0/0')::float8 AS lsn`,
+      )
+      const offsets = async () => JSON.stringify(await rest.call('GET', '/connectors/crm/offsets'))
+      await waitUntil(
+        async () => Number(/"lsn_commit":(\d+)/.exec(await offsets())?.[1]) >= end!.lsn,
+        `row ${id} is stored`,
+        PATIENCE_MS,
+      )
+    }
+
+    let former = await startFormer()
+    const keys = { 'publication.autocreate.mode': 'filtered', 'table.poll.interval.ms': '100' }
+    await former.rest.put('crm', connectorOf(server, 'crm', keys))
+    await eventsOf('t', 1)
+    await pass(former.rest, 1)
+    await former.stop()
+    await fill('u')
+    await fill('gone')
+    await server.query('DROP TABLE gone')
+    const worker = await scene.worker('distributed')
+    await pass(worker.rest, 2)
+    expect(await eventsOf('u', 1)).toBe('c1,c2,u1,d2')
+    expect(await scene.values('set-aside.crm', 4)).toHaveLength(4)
+    await worker.stop()
+
+    former = await startFormer()
+    await server.query('INSERT INTO u VALUES (3)')
+    await pass(former.rest, 3)
+    await former.stop()
+    await fill('v')
+    await pass((await scene.worker('distributed')).rest, 4)
+    expect([await eventsOf('t', 5), await eventsOf('u', 6), await eventsOf('v', 5)]).toEqual([
+      'r0,c1,c2,c3,c4',
+      'c1,c2,u1,d2,c3',
+      'c1,c2,u1,d2',
+    ])
+    // The publication must not count as the connector's own once the mode is removed.
+    expect(
+      await server.query(`SELECT FROM pg_description WHERE classoid = 'pg_publication'::regclass`),
+    ).toEqual([])
   }, 400_000)
 })
