@@ -1,5 +1,6 @@
 /** Drift is a change of a table that no event shows. This decides whether the task repairs it, warns of it, or fails. */
 import { CaptureError, compactionAdvice } from './advice.ts'
+import { topicOf } from './names.ts'
 import { type Context, isInSnapshots, ON_DRIFT } from './settings.ts'
 import type { Shape } from './shapes.ts'
 import type { TableState, TableStates } from './table-states.ts'
@@ -164,14 +165,15 @@ export class Drift {
 
   rebuildAdvice(tables: readonly string[]): string {
     const table = tables.length === 1 && tables[0] !== '*' ? tables[0] : undefined
+    const topic = table ? topicOf(this.#context.settings, table) : 'TOPIC'
     // A compacted topic refuses the events of a table without a key, which would stop the task.
     const conversion =
       table && !this.#hasKey(table)
         ? ''
-        : ` If ${table ? '' : 'its table has a key, and '}a Streams table or a later sink reads it, first convert it: ${compactionAdvice(table ? `${this.#context.settings['topic.prefix']}.${table}` : 'TOPIC')}`
+        : ` If ${table ? '' : 'its table has a key, and '}a Streams table or a later sink reads it, first convert it: ${compactionAdvice(topic)}`
     const ofLogs =
       this.#mode === 'repair' ? '' : ` A topic without compaction keeps the removed rows.${conversion}`
-    return `wait until all sinks run without lag, empty the copies, and ${this.command(tables, true)} That deletes all records of a compacted topic, and each Streams application that reads it needs a reset.${ofLogs}`
+    return `wait until all sinks run without lag, empty the copies, and ${this.command(tables, true)} That deletes all records of a compacted topic, and each Streams application that reads it needs a reset. With ACLs, first grant the connector's Kafka user DescribeConfigs and Delete on ${table ? `the topic ${topic}` : 'each topic'}.${ofLogs}`
   }
 
   /** How to ask for a snapshot. */

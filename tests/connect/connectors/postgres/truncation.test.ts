@@ -1,6 +1,6 @@
 /** With no option set, a TRUNCATE becomes a delete for each row. If rows may be left, the task says so. */
 import { execa } from 'execa'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
@@ -14,9 +14,11 @@ import { INEXACT, TRUNCATED } from '../../../../common/change-headers.ts'
 import { parseProperties } from '../../../../common/properties/properties-file.ts'
 import type { Properties } from '../../../../connect/plugin/settings.ts'
 import { cleanupOf } from '../../../../connect/tasks/topic-cleanup.ts'
-import { needsOf } from '../../../../provision/plan/connect-rights.ts'
+import { type Grant, needsOf } from '../../../../provision/plan/connect-rights.ts'
 import { aclsOf } from '../../../../provision/users/rights.ts'
 import { captured, KafkaStreams, StreamsBuilder } from '../../../../streams/api.ts'
+import { runOurs } from '../../../cli/harness/in-process.ts'
+import { readBack } from '../../../client/producer/read-back.ts'
 import { postgres } from '../../../setup/postgres.ts'
 import { InProcessCluster } from '../../../support/in-process-cluster.ts'
 import { ADMIN, saslSettings } from '../../../support/logins.ts'
@@ -37,6 +39,8 @@ const SINK = Object.fromEntries(
     )![0],
   ),
 )
+const jaasOf = (user: string, password: string): string =>
+  `org.apache.kafka.common.security.plain.PlainLoginModule required username="${user}" password="${password}";`
 const scene = new WorkerScene()
 
 await describeWith(postgres, 'a TRUNCATE', (programs) => {
@@ -468,8 +472,8 @@ await describeWith(postgres, 'a TRUNCATE', (programs) => {
     expect((await scene.values(`${topic}.routed`, 3))[2]).toContain('"n":33')
   }, 120_000)
 
-  test('names a missing permission, and those of provisioning are enough', async () => {
-    await using stack = new AsyncDisposableStack()
+  /** Starts a broker with ACLs. Returns its administrator, and the worker's settings for the user `connect`. */
+  async function startSecure(stack: AsyncDisposableStack) {
     const brokers = new InProcessCluster(`${scene.folder}/secure`, {
       ...saslSettings({ connect: 'secret' }),
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
@@ -479,6 +483,57 @@ await describeWith(postgres, 'a TRUNCATE', (programs) => {
     const admin = stack.adopt(new Cluster({ bootstrap: brokers.address(1), login: ADMIN }), (own) =>
       own.close(),
     )
+    const ofWorker = {
+      'bootstrap.servers': brokers.address(1),
+      'security.protocol': 'SASL_PLAINTEXT',
+      'sasl.mechanism': 'PLAIN',
+      'sasl.jaas.config': jaasOf('connect', 'secret'),
+    }
+    return { admin, ofWorker }
+  }
+
+  test('without Read, the first advice names all permissions that the right topic takes', async () => {
+    await using stack = new AsyncDisposableStack()
+    const { admin, ofWorker } = await startSecure(stack)
+    const { grants } = needsOf(name, 'source', keysOf({ 'drift.handling.mode': 'warn' }))
+    await createAcls(admin, aclsOf('connect', grants))
+    await start({}, ofWorker)
+    await db.query('TRUNCATE t; INSERT INTO t VALUES (3, 3)')
+    await says('was truncated')
+    const advice = await status()
+    for (const [, words, on] of advice.matchAll(/Kafka user ([\w ]+?) on the topic ([\w.]*\w)/g))
+      await createAcls(
+        admin,
+        aclsOf(
+          'connect',
+          words!
+            .match(/[A-Z]\w+/g)!
+            .map((word) => [word.replace(/^./, (it) => it.toLowerCase()), 'Topic', on] as Grant),
+        ),
+      )
+    const config = `${scene.folder}/admin.properties`
+    writeFileSync(
+      config,
+      `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${jaasOf(ADMIN.user, ADMIN.password)}`,
+    )
+    const command = /Run (kafka-configs .*?')\./
+      .exec(advice)![1]!
+      .replace('BROKER', ofWorker['bootstrap.servers'])
+    expect((await runOurs(`${command} --command-config ${config}`)).code).toBe(0)
+    await rest.call('POST', /call POST (\S+emptied=true)/.exec(advice)![1]!)
+    const rows = async (): Promise<string[]> =>
+      (await readBack(admin, topic)).map(
+        ({ value }) => /"after":{"id":(\d+).*"op":"(.)"/.exec(String(value))?.slice(1).join() ?? '',
+      )
+    await waitUntil(async () => (await rows()).includes('3,r'), 'the snapshot is there', PATIENCE_MS)
+    expect((await rows()).filter((row) => !row.startsWith('3,'))).toEqual([])
+    await waitUntil(async () => !/warnings|trace/.test(await status()), 'the status is clean', PATIENCE_MS)
+    await rest.call('DELETE', `/connectors/${name}`)
+  }, 120_000)
+
+  test('names a missing permission, and those of provisioning are enough', async () => {
+    await using stack = new AsyncDisposableStack()
+    const { admin, ofWorker } = await startSecure(stack)
     const without = needsOf(name, 'source', keysOf({ 'drift.handling.mode': 'warn' })).grants
     await createAcls(
       admin,
@@ -488,16 +543,7 @@ await describeWith(postgres, 'a TRUNCATE', (programs) => {
       ),
     )
     const scratch = 'CREATE TABLE u AS SELECT 1; DROP TABLE u; SELECT pg_stat_force_next_flush()'
-    await start(
-      { 'table.include.list': 'public.t,public.u' },
-      {
-        'bootstrap.servers': brokers.address(1),
-        'security.protocol': 'SASL_PLAINTEXT',
-        'sasl.mechanism': 'PLAIN',
-        'sasl.jaas.config':
-          'org.apache.kafka.common.security.plain.PlainLoginModule required username="connect" password="secret";',
-      },
-    )
+    await start({ 'table.include.list': 'public.t,public.u' }, ofWorker)
     await db.query('TRUNCATE t')
     await says(`Read on the topic ${topic}`)
     await confirm()
