@@ -32,10 +32,11 @@ export function withoutRepeats(topics: readonly string[], keys: Layout): Operato
   const warned = new Set<string>()
   return (context) => {
     const ownChecks = checks.map((check) => check(context, undefined))
-    // Offsets from 0.6 or earlier are older than an implicit store, which then lacks the earlier keys.
-    const withStore = context.mark(`keys:${id}`)
-    if (context.mark(`began:${id}`).value < 0) withStore.value = 1
-    const hasAllKeys = !keys.isImplicit || withStore.value > 0
+    // Release 0.6 fills no implicit store. It drops this mark, so its keys are missed also after a rollback.
+    const whole = `@keys:${id}`
+    const isWhole = context.committedMarks.every((names) => names.has(whole) || !names.has(`began:${id}`))
+    if (isWhole) context.mark(whole).value = 1
+    const hasAllKeys = !keys.isImplicit || isWhole
     const wasReading = readingTimeOf(context, id, topics.length)
     /** All rows of one snapshot have the same place in the WAL. These are the places of each topic's first record, or 0 for a change. */
     const firstLsns = topics.map((topic) => context.mark(`lsn:${hashOf([topic]).slice(0, 5)}`))

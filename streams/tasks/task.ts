@@ -97,6 +97,7 @@ export class Task implements StoreOwner {
   /** The work that steps have deferred, each with the turn of the record that has caused it. */
   readonly #deferred = new Map<() => boolean, number>()
   readonly #marks = new Map<string, { value: number }>()
+  readonly #committedMarks: ReadonlySet<string>[] = []
   readonly #clockStages = new Map<string, Stage>()
   /** Java or a tool has committed the offsets. */
   readonly #lacksMarks: boolean
@@ -389,6 +390,7 @@ export class Task implements StoreOwner {
   #remember(input: Input, metadata: string): void {
     const { timeMs = -1, marks = [] } = decodeMetadata(metadata) ?? {}
     input.timeMs = timeMs
+    this.#committedMarks.push(new Set(marks.map(([name]) => name)))
     for (const stage of this.#stages) stage.streamMs = Math.max(stage.streamMs, timeMs)
     for (const [name, value] of marks)
       if (!name.startsWith('@')) this.#mark(name).value = Math.max(this.#mark(name).value, value)
@@ -535,6 +537,7 @@ export class Task implements StoreOwner {
       place: () => this.#place,
       now: (clock) => (clock === 'stream' ? stage.streamMs : host.nowMs()),
       mark: (mark) => this.#mark(mark),
+      committedMarks: this.#committedMarks,
       drop: (why) => {
         if (why === 'null') host.badRecords.drop(why, name, this.#place)
         else if (why === 'unmatched') host.badRecords.noPartner(name, this.#place)

@@ -137,8 +137,11 @@ export interface NodeContext {
   /**
    * A whole number that only grows, and starts at -1. It is committed with the offsets, as Java's processor metadata, so it outlives
    * the task. All nodes of a task get the same object for a name. All names of a task must fit into 2,500 bytes.
+   * A name that begins with @ is not carried on: each owner of the task must set it again.
    */
   mark(name: string): { value: number }
+  /** For each input, the names of the marks at the offset where the task has started. */
+  readonly committedMarks: readonly ReadonlySet<string>[]
   /** Whether a table may pass on only the last update of a key. Later steps that depend on order get every update. */
   readonly mayHold: boolean
   /** The time that closes the node's windows. It is kept in the mark of that name. If the offsets have no marks, it starts at `leastMs`. */

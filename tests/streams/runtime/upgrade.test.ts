@@ -137,16 +137,18 @@ test('the last release runs a confirmed table without a warning', async () => {
   expect(scene.warnings).toEqual([])
 })
 
-test('a captured stream rolls from the last release and back, and leaves out the repeats of its earlier rows', async () => {
-  const ids: unknown[] = []
-  const steps: Steps = (builder, { captured }) =>
-    builder.stream(orders, captured({ schemaless: true })).peek((_, id) => void ids.push(id))
+/** The connector has read a row with the op r again. */
   const event = (op: string, id: number) => ({
     partition: 0,
     key: `{"id":${id}}`,
     value: JSON.stringify({ op, after: {}, ts_ms: Date.now() }),
     headers: op === 'r' ? { '__brokerkit.repeated': 'true' } : {},
   })
+
+test('a captured stream rolls from the last release and back, and leaves out the repeats of its earlier rows', async () => {
+  const ids: unknown[] = []
+  const steps: Steps = (builder, { captured }) =>
+    builder.stream(orders, captured({ schemaless: true })).peek((_, id) => void ids.push(id))
   let running = await start('last', steps)
   for (const [id, version] of ['present', 'last', 'present', 'present'].entries()) {
     await scene.write(orders, [...numbers(id).map((old) => event('r', old)), event('c', id)])
@@ -157,3 +159,39 @@ test('a captured stream rolls from the last release and back, and leaves out the
   }
   expect(ids).toEqual([0, 1, 2, 3])
 }, 120_000)
+
+describe('a captured stream that began with this release', () => {
+  let ids: unknown[] = []
+  const steps: Steps = (builder, { captured }) =>
+    builder.stream(orders, captured({ schemaless: true })).peek((_, id) => void ids.push(id))
+
+  /** Each version takes the task over from the one before, and gets a new row. Then the connector reads these rows again. */
+  async function passedAfter(versions: readonly string[], repeated: readonly number[]): Promise<unknown[]> {
+    ids = []
+    let running: present.KafkaStreams | undefined
+    for (const [id, version] of versions.entries()) {
+      const next = await start(version, steps)
+      await running?.close()
+      running = next
+      await scene.write(orders, [event('c', id)])
+      await waitUntil(() => ids.includes(id), 'the new row has passed')
+    }
+    await scene.write(orders, [...repeated.map((id) => event('r', id)), event('c', 99)])
+    await waitUntil(() => ids.includes(99), 'the last row has passed')
+    return ids
+  }
+
+  test.each(['present last present', 'present last present last present present'])(
+    'leaves out the repeats of rows that the last release has processed: %s',
+    async (turns) => {
+      const versions = turns.split(' ')
+      const rows = numbers(versions.length)
+      expect(await passedAfter(versions, rows)).toEqual([...rows, 99])
+    },
+    120_000,
+  )
+
+  test('still passes the repeat of a row that it has not had, if only this release has run', async () => {
+    expect(await passedAfter(['present', 'present'], [0, 1, 7])).toEqual([0, 1, 7, 99])
+  })
+})
