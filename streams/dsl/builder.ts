@@ -1,6 +1,6 @@
 /** Where a topology starts: the topics that it reads. */
 import { keyNumbersAt } from '../key-numbers.ts'
-import { untilTruncated, withoutRepeats } from '../operators/captured-rows.ts'
+import { recallKeys, untilTruncated, withoutRepeats } from '../operators/captured-rows.ts'
 import { type Newest, withAllColumns } from '../operators/later-columns.ts'
 import { columnTypeCheck } from '../operators/column-types.ts'
 import { type Flow, read, repartition, type Settings, step, withTraits } from '../operators/flow.ts'
@@ -101,10 +101,12 @@ export class StreamsBuilder {
     const events = eventsOf(settings.value)
     const newest: Newest = new Map()
     const table = method !== 'table' ? undefined : events ? 'captured' : 'plain'
+    const keys = table || !events ? [] : [keysLayout(topics[0]!, settings.store)]
     const flow = read(this.#graph, this.#graph.name('KSTREAM-SOURCE', settings.name), plans, {
       ...settings,
       timestamp,
       table,
+      recall: keys[0]?.isImplicit ? recallKeys(keys[0]) : undefined,
       ...(events && {
         value: events.value,
         preview: (last) => newest.set(last[0]!.topic, { last, ...events.newestColumnsOf(last[0]!) }),
@@ -112,7 +114,6 @@ export class StreamsBuilder {
     })
     if (!events) return flow
     events.keyNumbers.serve(topics)
-    const keys = table ? [] : [keysLayout(topics[0]!, settings.store)]
     const operator = withAllColumns(newest, table ? untilTruncated : withoutRepeats(topics, keys[0]!), !table)
     // The converter's bytes have chosen the partitions. They include the key's schema, so no other step could find a key there.
     const rows = {

@@ -4,7 +4,7 @@ import { type Fields, snapshotRows } from '../change-events.ts'
 import { truncationRefusal } from '../reset-advice.ts'
 import type { Layout } from '../stores/layouts.ts'
 import { hashOf } from '../topology/lineage.ts'
-import type { NodeContext, StreamRecord } from '../topology/plan.ts'
+import type { NodeContext, Rows, SourceNode, StreamRecord } from '../topology/plan.ts'
 import { columnTypeCheck } from './column-types.ts'
 import type { Operator } from './flow.ts'
 
@@ -32,7 +32,7 @@ export function withoutRepeats(topics: readonly string[], keys: Layout): Operato
   const warned = new Set<string>()
   return (context) => {
     const ownChecks = checks.map((check) => check(context, undefined))
-    // Release 0.6 fills no implicit store. It drops this mark, so its keys are missed also after a rollback.
+    // Release 0.6 fills no implicit store. It drops this mark, because compaction may take keys before they are recalled.
     const whole = `@keys:${id}`
     const isWhole = context.committedMarks.every((names) => names.has(whole) || !names.has(`began:${id}`))
     if (isWhole) context.mark(whole).value = 1
@@ -52,9 +52,8 @@ export function withoutRepeats(topics: readonly string[], keys: Layout): Operato
         )
       ownChecks[topics.indexOf(topic)]!(record)
       const [read, isRepeat] = [snapshotRows.get(record.value as Fields), has(record, REPEATED)]
-      const hasKey = record.key !== null && !has(record, SHARED_KEY)
-      const isKnown =
-        hasKey && noteKey(context, keys, record, read?.lsn ? `${read.lsn} ${runOf(record)}` : undefined)
+      const hasKey = hasOwnKey(record)
+      const isKnown = hasKey && noteKey(context.rows(keys.name), keys, topic, record)
       const isExact = hasKey && hasAllKeys
       const wasRead = wasReading(read?.writtenMs ?? 0) && isRepeat && !isExact
       const firstLsn = firstLsns[topics.indexOf(topic)]!
@@ -69,17 +68,26 @@ export function withoutRepeats(topics: readonly string[], keys: Layout): Operato
   }
 }
 
+/** Stores the keys of records that release 0.6 has processed in between. */
+export function recallKeys(keys: Layout): SourceNode['recall'] {
+  return (rowsOf, topic, record) => {
+    if (hasOwnKey(record) && !has(record, SUPERSEDED)) noteKey(rowsOf(keys.name), keys, topic, record)
+  }
+}
+
+function hasOwnKey(record: StreamRecord): boolean {
+  return record.key !== null && !has(record, SHARED_KEY)
+}
+
 /**
  * Stores the key with the snapshot that has brought it, or true for a change. Returns whether the stream has had the key, apart from this
  * snapshot. No snapshot repeats a row, so a key that comes twice in one is shared by two rows, or is read again after a failure or a rewind.
  */
-function noteKey(
-  context: NodeContext,
-  store: Layout,
-  { key, value, timestamp }: StreamRecord,
-  snapshot: string | undefined,
-): boolean {
-  const [rows, packed] = [context.rows(store.name), store.keys.pack([context.place()!.topic, key])]
+function noteKey(rows: Rows, store: Layout, topic: string, record: StreamRecord): boolean {
+  const { key, value, timestamp } = record
+  const lsn = snapshotRows.get(value as Fields)?.lsn
+  const snapshot = lsn ? `${lsn} ${runOf(record)}` : undefined
+  const packed = store.keys.pack([topic, key])
   const origin = store.values.unpackNullable(rows.get(packed)?.value) as string | true | null
   if ((origin === null) !== (value === null))
     rows.put(packed, store.values.packNullable(value === null ? null : (snapshot ?? true)), timestamp)

@@ -75,9 +75,10 @@ export function read(
     timestamp,
     table,
     preview,
-  }: Settings & Pick<SourceNode, 'timestamp' | 'table' | 'preview'>,
+    recall,
+  }: Settings & Pick<SourceNode, 'timestamp' | 'table' | 'preview' | 'recall'>,
 ): Flow {
-  const node = graph.add({ kind: 'source', name, topics, key, value, timestamp, table, preview })
+  const node = graph.add({ kind: 'source', name, topics, key, value, timestamp, table, preview, recall })
   return { graph, node, key, value, sources: [node], placedBy: [placementOf(key)], gates: [] }
 }
 

@@ -3,7 +3,7 @@ import type { Consumer, PartitionOffset } from '../../client/api.ts'
 import type { SpoolRoom } from '../state/spool.ts'
 import type { InputRecord } from '../tasks/host.ts'
 import { decoded, type Input, MAX_WAITING_RECORDS } from '../tasks/input.ts'
-import { decodeMetadata, type OffsetMetadata } from '../tasks/offset-metadata.ts'
+import { decodeMetadata, type OffsetMetadata, recallMark } from '../tasks/offset-metadata.ts'
 import { unstamped } from '../tasks/stamp.ts'
 import type { Task } from '../tasks/task.ts'
 import type { CapturedInput } from './captured-input.ts'
@@ -83,6 +83,7 @@ export class RunningTask {
     this.#paused = new Set(task.inputs)
     for (const { topic, offset, metadata = '' } of starts) {
       const input = task.inputs.find((one) => one.topic === topic)!
+      if (input.source.recall) input.startOffset = offset
       const [sorts, marks] = [input.order !== undefined, decodeMetadata(metadata)?.marks ?? []]
       for (const [name, value] of marks)
         if (name === TURN) this.#latestTurnMs = Math.max(this.#latestTurnMs, value)
@@ -238,7 +239,7 @@ export class RunningTask {
       const position = input.first?.offset ?? positions.get(nameOf(input))
       if (position === undefined) return []
       const { offset, marks } = this.#sorters.get(input)?.toCommit(position) ?? {
-        offset: position,
+        offset: Math.max(position, input.startOffset),
         marks: [],
       }
       const lowMs = this.#view.groups.flat().find((one) => one.input === input)?.lowMs ?? -1
@@ -248,6 +249,7 @@ export class RunningTask {
         ...marks,
         ...more,
         ...(this.#waitingRows.get(input)?.marksAt(offset) ?? []),
+        ...(input.source.recall ? [[recallMark(input.topic), position] as const] : []),
         [LOW, lowMs],
         [TURN, this.needsWatermarks ? this.#latestTurnMs : -1],
         [DUE, dueMs < Infinity ? dueMs : -1],

@@ -17,6 +17,7 @@ import {
 import { COMMIT_AT_BYTES } from '../state/committed-rows.ts'
 import { TaskState } from '../state/task-state.ts'
 import type { InputRecord, TaskHost } from '../tasks/host.ts'
+import { decodeMetadata, recallMark } from '../tasks/offset-metadata.ts'
 import { Task } from '../tasks/task.ts'
 import { changelogName, sourcesOf, type Subtopology, topicName } from '../topology/plan.ts'
 import type { Copy } from './assignment.ts'
@@ -55,6 +56,8 @@ interface Duty {
   readonly partitions: readonly TopicPartition[]
   /** Set once the feeds have their goals. */
   starts?: readonly PartitionOffset[]
+  /** The inputs that are read from before their starts. */
+  recalls?: readonly PartitionOffset[]
   captured?: readonly CapturedInput[]
   backlogs?: ReadonlyMap<string, TableBacklog>
   running?: RunningTask
@@ -289,7 +292,7 @@ export class TaskSet {
       for (const feed of feeds) this.#context.topics.checkWhole(feed, duty.starts)
       state.checkpoint()
       if (this.#context.settings.isExactlyOnce) state.markCommitted()
-      for (const start of duty.starts) this.#consumer.seek(start, start.offset)
+      for (const start of [...duty.starts, ...duty.recalls!]) this.#consumer.seek(start, start.offset)
       const committed = new Map(duty.starts.map(({ topic, metadata = '' }) => [topic, metadata]))
       const task = new Task(plan, partition, committed, state, this.#host)
       duty.backlogs = this.tableInputs.backlogsOf(task, duty.starts)
@@ -362,10 +365,28 @@ export class TaskSet {
     for (const first of firsts) starts.set(nameOf(first), first)
     const startsOf = (duty: Duty) => duty.partitions.map((one) => starts.get(nameOf(one))!)
     const captured = await Promise.all(duties.map((duty) => this.tableInputs.open(startsOf(duty))))
+    const recalls = await Promise.all(duties.map((duty) => this.#recallsOf(startsOf(duty))))
     for (const [index, duty] of duties.entries()) {
+      duty.recalls = recalls[index]!
       duty.captured = captured[index]!
       duty.starts = startsOf(duty)
     }
+  }
+
+  /** Where the records begin that release 0.6 has processed in between, as far as the topics still have them. */
+  async #recallsOf(starts: readonly PartitionOffset[]): Promise<PartitionOffset[]> {
+    const recalls: PartitionOffset[] = []
+    for (const { topic, partition, offset, metadata = '' } of starts) {
+      const from = new Map(decodeMetadata(metadata)?.marks).get(recallMark(topic)) ?? offset
+      const { nodes } = this.#plans.get(topic)!
+      const isWanted = nodes.some(
+        (node) => node.kind === 'source' && node.recall && node.topics.some(({ name }) => name === topic),
+      )
+      if (from >= offset || !isWanted) continue
+      const [first] = await this.#firstOffsets([{ topic, partition }], 'earliest')
+      if (first!.offset < offset) recalls.push({ topic, partition, offset: Math.max(from, first!.offset) })
+    }
+    return recalls
   }
 
   /** Where partitions without a committed offset begin. */

@@ -22,6 +22,8 @@ export class Input {
   hasProcessed = false
   /** The offset behind the last record that it has got. */
   receivedUpTo = 0
+  /** The committed offset at the task's start. Earlier records are only recalled. */
+  startOffset = 0
   /** Undefined if its records need not wait for their turn. */
   order: SourceOrder | undefined
   /** Throws for a timestamp that must not move the time. */
@@ -77,7 +79,8 @@ export class Input {
       const truncation =
         table === 'plain' ? truncationAt(this.first!) : table && truncationOf(this.first!.headers)
       if (truncation) this.onTruncation?.(truncation)
-      this.#head = decoded(this.source, this.first!, this.#onFailure, this)
+      const onFailure = this.first!.offset < this.startOffset ? () => {} : this.#onFailure
+      this.#head = decoded(this.source, this.first!, onFailure, this)
       if (this.#head === undefined) this.shift()
       else this.#headMs = this.#isUntimedDeletion ? this.#deletionMs() : this.#head.timestamp
     }

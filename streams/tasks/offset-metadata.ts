@@ -24,6 +24,13 @@ export const NO_LASTING_STATE = '@transient'
 export const BEGAN_AT = '@began'
 /** Only the input of a captured table has this mark. Its value is the first offset that the table knows of. */
 export const CAPTURED_FROM = '@first'
+/** Begins the name of a `recallMark`. Release 0.6 carries such a mark on unchanged, so it falls behind the offset. */
+export const RECALLED = '&'
+
+/** Its value is the offset up to which a source with `recall` has had the topic's records. */
+export function recallMark(topic: string): string {
+  return RECALLED + hashOf(topic).toString('base64', 0, 6)
+}
 
 /** A changelog does not show the size of its windows. This short mark does, also to a process without the store's file. */
 export function shapeMark({ name, shape }: StorePlan): [name: string, value: number] {

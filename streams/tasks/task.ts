@@ -33,6 +33,7 @@ import {
   encodeMetadata,
   formatMark,
   type OffsetMetadata,
+  RECALLED,
   shapeMark,
 } from './offset-metadata.ts'
 import { Schedules } from './schedules.ts'
@@ -229,7 +230,9 @@ export class Task implements StoreOwner {
     }
     this.#place = this.#cause = raw
     this.#turnMs = turnMs
-    if (!isDone) this.#forward(this.#sources[index]!, record)
+    if (raw.offset < input.startOffset)
+      input.source.recall?.((name) => this.#state.store(name)!, raw.topic, record)
+    else if (!isDone) this.#forward(this.#sources[index]!, record)
     this.#passTime(0)
     this.#endWork()
     if (this.#storesBeforeAsync.size > 0) this.#limitHeld()
@@ -393,7 +396,8 @@ export class Task implements StoreOwner {
     this.#committedMarks.push(new Set(marks.map(([name]) => name)))
     for (const stage of this.#stages) stage.streamMs = Math.max(stage.streamMs, timeMs)
     for (const [name, value] of marks)
-      if (!name.startsWith('@')) this.#mark(name).value = Math.max(this.#mark(name).value, value)
+      if (!name.startsWith('@') && !name.startsWith(RECALLED))
+        this.#mark(name).value = Math.max(this.#mark(name).value, value)
   }
 
   /** The checks of each input. */

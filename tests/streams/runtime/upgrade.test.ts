@@ -138,12 +138,12 @@ test('the last release runs a confirmed table without a warning', async () => {
 })
 
 /** The connector has read a row with the op r again. */
-  const event = (op: string, id: number) => ({
-    partition: 0,
-    key: `{"id":${id}}`,
-    value: JSON.stringify({ op, after: {}, ts_ms: Date.now() }),
-    headers: op === 'r' ? { '__brokerkit.repeated': 'true' } : {},
-  })
+const event = (op: string, id: number) => ({
+  partition: 0,
+  key: `{"id":${id}}`,
+  value: JSON.stringify({ op, after: {}, ts_ms: Date.now() }),
+  headers: op === 'r' ? { '__brokerkit.repeated': 'true' } : {},
+})
 
 test('a captured stream rolls from the last release and back, and leaves out the repeats of its earlier rows', async () => {
   const ids: unknown[] = []
@@ -162,36 +162,72 @@ test('a captured stream rolls from the last release and back, and leaves out the
 
 describe('a captured stream that began with this release', () => {
   let ids: unknown[] = []
+  let running: present.KafkaStreams | undefined
   const steps: Steps = (builder, { captured }) =>
     builder.stream(orders, captured({ schemaless: true })).peek((_, id) => void ids.push(id))
-
-  /** Each version takes the task over from the one before, and gets a new row. Then the connector reads these rows again. */
-  async function passedAfter(versions: readonly string[], repeated: readonly number[]): Promise<unknown[]> {
+  const repeat = (id: number) => event('r', id)
+  const requested = (id: number) => ({ ...event('r', id), headers: {} })
+  beforeEach(() => {
     ids = []
-    let running: present.KafkaStreams | undefined
-    for (const [id, version] of versions.entries()) {
+    running = undefined
+  })
+
+  async function insert(id: number): Promise<void> {
+    await scene.write(orders, [event('c', id)])
+    await waitUntil(() => ids.includes(id), 'the new row has passed')
+  }
+
+  /** Each version takes the task over from the one before, and gets a new row. */
+  async function takeTurns(versions: readonly string[]): Promise<void> {
+    for (const version of versions) {
       const next = await start(version, steps)
       await running?.close()
       running = next
-      await scene.write(orders, [event('c', id)])
-      await waitUntil(() => ids.includes(id), 'the new row has passed')
+      await insert(ids.length)
     }
-    await scene.write(orders, [...repeated.map((id) => event('r', id)), event('c', 99)])
-    await waitUntil(() => ids.includes(99), 'the last row has passed')
-    return ids
   }
 
-  test.each(['present last present', 'present last present last present present'])(
-    'leaves out the repeats of rows that the last release has processed: %s',
-    async (turns) => {
-      const versions = turns.split(' ')
-      const rows = numbers(versions.length)
-      expect(await passedAfter(versions, rows)).toEqual([...rows, 99])
+  test.each([
+    ['a migration', 'present last present', repeat],
+    ['a requested snapshot', 'present last present', requested],
+    ['a requested snapshot', 'present last present last present present', requested],
+  ])(
+    'passes no row twice after %s, and the turns %s',
+    async (_, turns, again) => {
+      await takeTurns(turns.split(' '))
+      const rows = numbers(ids.length)
+      await scene.write(orders, rows.map(again))
+      await insert(99)
+      expect(ids).toEqual([...rows, 99])
     },
     120_000,
   )
 
-  test('still passes the repeat of a row that it has not had, if only this release has run', async () => {
-    expect(await passedAfter(['present', 'present'], [0, 1, 7])).toEqual([0, 1, 7, 99])
+  test('leaves out the repeat of a row that the last release has processed, and that the topic has lost', async () => {
+    await takeTurns(['present', 'last'])
+    await insert(2)
+    await running!.close()
+    await deleteRecords(scene.cluster, [{ topic: orders, partition: 0, offset: 2 }])
+    await scene.write(orders, [repeat(1), requested(2), requested(7)])
+    await start('present', steps)
+    await insert(99)
+    expect(ids).toEqual([0, 1, 2, 7, 99])
+  })
+
+  test('does not report a bad record again that the last release has skipped', async () => {
+    await takeTurns(['present'])
+    await running!.close()
+    running = await start('last', steps, { onError: 'skip' })
+    await scene.write(orders, [{ ...event('c', 5), value: 'bad' }])
+    await insert(1)
+    await takeTurns(['present'])
+    expect(ids).toEqual([0, 1, 2])
+  })
+
+  test('passes the repeat of a row that it has not had, if only this release has run', async () => {
+    await takeTurns(['present', 'present'])
+    await scene.write(orders, [0, 1, 7].map(repeat))
+    await insert(99)
+    expect(ids).toEqual([0, 1, 7, 99])
   })
 })
