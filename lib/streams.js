@@ -1211,9 +1211,10 @@ function withoutRepeats(topics, keys) {
   const warned = /* @__PURE__ */ new Set();
   return (context) => {
     const ownChecks = checks.map((check) => check(context, void 0));
-    const withStore = context.mark(`keys:${id}`);
-    if (context.mark(`began:${id}`).value < 0) withStore.value = 1;
-    const hasAllKeys = !keys.isImplicit || withStore.value > 0;
+    const whole2 = `@keys:${id}`;
+    const isWhole = context.committedMarks.every((names) => names.has(whole2) || !names.has(`began:${id}`));
+    if (isWhole) context.mark(whole2).value = 1;
+    const hasAllKeys = !keys.isImplicit || isWhole;
     const wasReading = readingTimeOf(context, id, topics.length);
     const firstLsns = topics.map((topic) => context.mark(`lsn:${hashOf([topic]).slice(0, 5)}`));
     function warn(message) {
@@ -1228,8 +1229,8 @@ function withoutRepeats(topics, keys) {
         );
       ownChecks[topics.indexOf(topic)](record);
       const [read2, isRepeat] = [snapshotRows.get(record.value), has(record, REPEATED)];
-      const hasKey = record.key !== null && !has(record, SHARED_KEY);
-      const isKnown = hasKey && noteKey(context, keys, record, read2?.lsn ? `${read2.lsn} ${runOf(record)}` : void 0);
+      const hasKey = hasOwnKey(record);
+      const isKnown = hasKey && noteKey(context.rows(keys.name), keys, topic, record);
       const isExact = hasKey && hasAllKeys;
       const wasRead = wasReading(read2?.writtenMs ?? 0) && isRepeat && !isExact;
       const firstLsn = firstLsns[topics.indexOf(topic)];
@@ -1243,8 +1244,19 @@ function withoutRepeats(topics, keys) {
     };
   };
 }
-function noteKey(context, store, { key, value, timestamp }, snapshot) {
-  const [rows, packed] = [context.rows(store.name), store.keys.pack([context.place().topic, key])];
+function recallKeys(keys) {
+  return (rowsOf, topic, record) => {
+    if (hasOwnKey(record) && !has(record, SUPERSEDED)) noteKey(rowsOf(keys.name), keys, topic, record);
+  };
+}
+function hasOwnKey(record) {
+  return record.key !== null && !has(record, SHARED_KEY);
+}
+function noteKey(rows, store, topic, record) {
+  const { key, value, timestamp } = record;
+  const lsn = snapshotRows.get(value)?.lsn;
+  const snapshot = lsn ? `${lsn} ${runOf(record)}` : void 0;
+  const packed = store.keys.pack([topic, key]);
   const origin = store.values.unpackNullable(rows.get(packed)?.value);
   if (origin === null !== (value === null))
     rows.put(packed, store.values.packNullable(value === null ? null : snapshot ?? true), timestamp);
@@ -1348,9 +1360,10 @@ function read(graph, name, topics, {
   value = text,
   timestamp,
   table,
-  preview
+  preview,
+  recall
 }) {
-  const node = graph.add({ kind: "source", name, topics, key, value, timestamp, table, preview });
+  const node = graph.add({ kind: "source", name, topics, key, value, timestamp, table, preview, recall });
   return { graph, node, key, value, sources: [node], placedBy: [placementOf(key)], gates: [] };
 }
 function step(from, name, operator, stores) {
@@ -4372,10 +4385,12 @@ var StreamsBuilder = class {
     const events = eventsOf(settings.value);
     const newest = /* @__PURE__ */ new Map();
     const table = method !== "table" ? void 0 : events ? "captured" : "plain";
+    const keys = table || !events ? [] : [keysLayout(topics[0], settings.store)];
     const flow = read(this.#graph, this.#graph.name("KSTREAM-SOURCE", settings.name), plans, {
       ...settings,
       timestamp,
       table,
+      recall: keys[0]?.isImplicit ? recallKeys(keys[0]) : void 0,
       ...events && {
         value: events.value,
         preview: (last) => newest.set(last[0].topic, { last, ...events.newestColumnsOf(last[0]) })
@@ -4383,7 +4398,6 @@ var StreamsBuilder = class {
     });
     if (!events) return flow;
     events.keyNumbers.serve(topics);
-    const keys = table ? [] : [keysLayout(topics[0], settings.store)];
     const operator = withAllColumns(newest, table ? untilTruncated : withoutRepeats(topics, keys[0]), !table);
     const rows = {
       // The step takes no number, because the numbers of later steps are in the names of their topics.
@@ -4998,6 +5012,8 @@ var Input = class {
   hasProcessed = false;
   /** The offset behind the last record that it has got. */
   receivedUpTo = 0;
+  /** The committed offset at the task's start. Earlier records are only recalled. */
+  startOffset = 0;
   /** Undefined if its records need not wait for their turn. */
   order;
   /** Throws for a timestamp that must not move the time. */
@@ -5044,7 +5060,9 @@ var Input = class {
       const { table } = this.source;
       const truncation = table === "plain" ? truncationAt(this.first) : table && truncationOf(this.first.headers);
       if (truncation) this.onTruncation?.(truncation);
-      this.#head = decoded(this.source, this.first, this.#onFailure, this);
+      const onFailure = this.first.offset < this.startOffset ? () => {
+      } : this.#onFailure;
+      this.#head = decoded(this.source, this.first, onFailure, this);
       if (this.#head === void 0) this.shift();
       else this.#headMs = this.#isUntimedDeletion ? this.#deletionMs() : this.#head.timestamp;
     }
@@ -5671,6 +5689,10 @@ var STEPS = "@steps:";
 var NO_LASTING_STATE = "@transient";
 var BEGAN_AT = "@began";
 var CAPTURED_FROM = "@first";
+var RECALLED = "&";
+function recallMark(topic) {
+  return RECALLED + hashOf3(topic).toString("base64", 0, 6);
+}
 function shapeMark({ name, shape }) {
   return [shapeMarkName(name), hashOf3(shape).readUInt32BE()];
 }
@@ -7396,6 +7418,7 @@ var Task = class {
   /** The work that steps have deferred, each with the turn of the record that has caused it. */
   #deferred = /* @__PURE__ */ new Map();
   #marks = /* @__PURE__ */ new Map();
+  #committedMarks = [];
   #clockStages = /* @__PURE__ */ new Map();
   /** Java or a tool has committed the offsets. */
   #lacksMarks;
@@ -7499,7 +7522,9 @@ var Task = class {
     }
     this.#place = this.#cause = raw;
     this.#turnMs = turnMs;
-    if (!isDone) this.#forward(this.#sources[index], record);
+    if (raw.offset < input.startOffset)
+      input.source.recall?.((name) => this.#state.store(name), raw.topic, record);
+    else if (!isDone) this.#forward(this.#sources[index], record);
     this.#passTime(0);
     this.#endWork();
     if (this.#storesBeforeAsync.size > 0) this.#limitHeld();
@@ -7639,9 +7664,11 @@ var Task = class {
   #remember(input, metadata) {
     const { timeMs = -1, marks = [] } = decodeMetadata(metadata) ?? {};
     input.timeMs = timeMs;
+    this.#committedMarks.push(new Set(marks.map(([name]) => name)));
     for (const stage of this.#stages) stage.streamMs = Math.max(stage.streamMs, timeMs);
     for (const [name, value] of marks)
-      if (!name.startsWith("@")) this.#mark(name).value = Math.max(this.#mark(name).value, value);
+      if (!name.startsWith("@") && !name.startsWith(RECALLED))
+        this.#mark(name).value = Math.max(this.#mark(name).value, value);
   }
   /** The checks of each input. */
   #placementsOf() {
@@ -7767,6 +7794,7 @@ var Task = class {
       place: () => this.#place,
       now: (clock) => clock === "stream" ? stage.streamMs : host.nowMs(),
       mark: (mark) => this.#mark(mark),
+      committedMarks: this.#committedMarks,
       drop: (why) => {
         if (why === "null") host.badRecords.drop(why, name, this.#place);
         else if (why === "unmatched") host.badRecords.noPartner(name, this.#place);
@@ -8498,6 +8526,7 @@ var RunningTask = class {
     this.#paused = new Set(task.inputs);
     for (const { topic, offset, metadata = "" } of starts) {
       const input = task.inputs.find((one) => one.topic === topic);
+      if (input.source.recall) input.startOffset = offset;
       const [sorts, marks] = [input.order !== void 0, decodeMetadata(metadata)?.marks ?? []];
       for (const [name, value] of marks)
         if (name === TURN) this.#latestTurnMs = Math.max(this.#latestTurnMs, value);
@@ -8623,7 +8652,7 @@ var RunningTask = class {
       const position = input.first?.offset ?? positions.get(nameOf2(input));
       if (position === void 0) return [];
       const { offset, marks } = this.#sorters.get(input)?.toCommit(position) ?? {
-        offset: position,
+        offset: Math.max(position, input.startOffset),
         marks: []
       };
       const lowMs = this.#view.groups.flat().find((one) => one.input === input)?.lowMs ?? -1;
@@ -8633,6 +8662,7 @@ var RunningTask = class {
         ...marks,
         ...more,
         ...this.#waitingRows.get(input)?.marksAt(offset) ?? [],
+        ...input.source.recall ? [[recallMark(input.topic), position]] : [],
         [LOW, lowMs],
         [TURN, this.needsWatermarks ? this.#latestTurnMs : -1],
         [DUE, dueMs < Infinity ? dueMs : -1]
@@ -9176,7 +9206,7 @@ var TaskSet = class {
       for (const feed of feeds) this.#context.topics.checkWhole(feed, duty.starts);
       state.checkpoint();
       if (this.#context.settings.isExactlyOnce) state.markCommitted();
-      for (const start2 of duty.starts) this.#consumer.seek(start2, start2.offset);
+      for (const start2 of [...duty.starts, ...duty.recalls]) this.#consumer.seek(start2, start2.offset);
       const committed = new Map(duty.starts.map(({ topic, metadata = "" }) => [topic, metadata]));
       const task = new Task(plan, partition, committed, state, this.#host);
       duty.backlogs = this.tableInputs.backlogsOf(task, duty.starts);
@@ -9243,10 +9273,27 @@ var TaskSet = class {
     for (const first of firsts) starts.set(nameOf2(first), first);
     const startsOf = (duty) => duty.partitions.map((one) => starts.get(nameOf2(one)));
     const captured2 = await Promise.all(duties.map((duty) => this.tableInputs.open(startsOf(duty))));
+    const recalls = await Promise.all(duties.map((duty) => this.#recallsOf(startsOf(duty))));
     for (const [index, duty] of duties.entries()) {
+      duty.recalls = recalls[index];
       duty.captured = captured2[index];
       duty.starts = startsOf(duty);
     }
+  }
+  /** Where the records begin that release 0.6 has processed in between, as far as the topics still have them. */
+  async #recallsOf(starts) {
+    const recalls = [];
+    for (const { topic, partition, offset, metadata = "" } of starts) {
+      const from = new Map(decodeMetadata(metadata)?.marks).get(recallMark(topic)) ?? offset;
+      const { nodes } = this.#plans.get(topic);
+      const isWanted = nodes.some(
+        (node) => node.kind === "source" && node.recall && node.topics.some(({ name }) => name === topic)
+      );
+      if (from >= offset || !isWanted) continue;
+      const [first] = await this.#firstOffsets([{ topic, partition }], "earliest");
+      if (first.offset < offset) recalls.push({ topic, partition, offset: Math.max(from, first.offset) });
+    }
+    return recalls;
   }
   /** Where partitions without a committed offset begin. */
   async #firstOffsets(partitions, reset = this.#consumer.settings.autoOffsetReset) {

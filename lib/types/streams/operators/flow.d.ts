@@ -32,7 +32,7 @@ export declare const passOn: Operator;
 export declare function withSerdes(flow: Flow, { key, value }: Settings): Flow;
 /** Uses this key serde if the flow has none. */
 export declare function withDefaultKey(flow: Flow, key: Serde<unknown>): Flow;
-export declare function read(graph: Graph, name: string, topics: readonly TopicPlan[], { key, value, timestamp, table, preview, }: Settings & Pick<SourceNode, 'timestamp' | 'table' | 'preview'>): Flow;
+export declare function read(graph: Graph, name: string, topics: readonly TopicPlan[], { key, value, timestamp, table, preview, recall, }: Settings & Pick<SourceNode, 'timestamp' | 'table' | 'preview' | 'recall'>): Flow;
 /** Adds a node below one flow, or below several. The result has the serdes of the first. */
 export declare function step(from: Flow | Flow[], name: string, operator: Operator, stores?: readonly StorePlan[]): Flow;
 export declare function withTraits(flow: Flow, traits: Traits): Flow;

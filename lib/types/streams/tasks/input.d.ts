@@ -16,6 +16,8 @@ export declare class Input {
     hasProcessed: boolean;
     /** The offset behind the last record that it has got. */
     receivedUpTo: number;
+    /** The committed offset at the task's start. Earlier records are only recalled. */
+    startOffset: number;
     /** Undefined if its records need not wait for their turn. */
     order: SourceOrder | undefined;
     /** Throws for a timestamp that must not move the time. */

@@ -11,6 +11,10 @@ export declare const NO_LASTING_STATE = "@transient";
 export declare const BEGAN_AT = "@began";
 /** Only the input of a captured table has this mark. Its value is the first offset that the table knows of. */
 export declare const CAPTURED_FROM = "@first";
+/** Begins the name of a `recallMark`. Release 0.6 carries such a mark on unchanged, so it falls behind the offset. */
+export declare const RECALLED = "&";
+/** Its value is the offset up to which a source with `recall` has had the topic's records. */
+export declare function recallMark(topic: string): string;
 /** A changelog does not show the size of its windows. This short mark does, also to a process without the store's file. */
 export declare function shapeMark({ name, shape }: StorePlan): [name: string, value: number];
 /** Whether the offsets show that an internal topic is the application's. The mark of a shape outlasts its store. */

@@ -72,6 +72,8 @@ export interface SourceNode {
     readonly table?: 'plain' | 'captured' | undefined;
     /** Gets the last value of each partition of a topic when the application starts, the newest first. */
     readonly preview?: ((last: readonly LastRecord[]) => void) | undefined;
+    /** Gets the records that release 0.6 has processed since this release last had the task. They reach no step. */
+    readonly recall?: ((rowsOf: (store: string) => Rows, topic: string, record: StreamRecord) => void) | undefined;
 }
 export interface ProcessorNode {
     readonly kind: 'processor';
@@ -123,10 +125,13 @@ export interface NodeContext {
     /**
      * A whole number that only grows, and starts at -1. It is committed with the offsets, as Java's processor metadata, so it outlives
      * the task. All nodes of a task get the same object for a name. All names of a task must fit into 2,500 bytes.
+     * A name that begins with @ is not carried on: each owner of the task must set it again.
      */
     mark(name: string): {
         value: number;
     };
+    /** For each input, the names of the marks at the offset where the task has started. */
+    readonly committedMarks: readonly ReadonlySet<string>[];
     /** Whether a table may pass on only the last update of a key. Later steps that depend on order get every update. */
     readonly mayHold: boolean;
     /** The time that closes the node's windows. It is kept in the mark of that name. If the offsets have no marks, it starts at `leastMs`. */
