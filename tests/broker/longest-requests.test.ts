@@ -43,6 +43,8 @@ const IN_EVERY_RUN = new Set([
 /** These name more partitions of one group than OffsetFetch takes. */
 const CLOSED = /^OffsetFetch (topics|topics\.partitionIndexes|groups\.topics)$/
 
+/** With the soak's heap and a million names, V8's own pauses exceed the usual limit (docs/design/event-loop.md). */
+const LIMIT_MS = isSoak ? 3 * LONGEST_TURN_MS : LONGEST_TURN_MS
 const PARTITIONS = isSoak ? 5000 : 500
 const GROUPS: Record<string, (site: large.Site, id: string) => Promise<void>> = {
   'classic, many members': (site, id) =>
@@ -90,8 +92,8 @@ async function expectShortTurns(work: () => Promise<unknown>, about = '', tries 
     await work()
     await other.request(ApiVersions, 0, {})
   })
-  if (longestMs >= LONGEST_TURN_MS && tries > 1) return expectShortTurns(work, about, tries - 1)
-  expect(longestMs < LONGEST_TURN_MS ? '' : `a turn of ${longestMs} ms ${about}`).toBe('')
+  if (longestMs >= LIMIT_MS && tries > 1) return expectShortTurns(work, about, tries - 1)
+  expect(longestMs < LIMIT_MS ? '' : `a turn of ${longestMs} ms ${about}`).toBe('')
   expect(broker.logs.filter(({ level }) => level === 'error')).toEqual([])
 }
 
