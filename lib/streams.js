@@ -978,8 +978,71 @@ function isUnavailable(value) {
   return value.length === UNAVAILABLE_BYTES.length && value.every((item, at) => item === UNAVAILABLE_BYTES[at]);
 }
 
-// streams/topology/lineage.ts
+// streams/tasks/offset-metadata.ts
+var import_node_buffer4 = __toESM(require_node_buffer(), 1);
 var import_node_crypto = __toESM(require_node_crypto(), 1);
+var VERSION = 2;
+var STEPS = "@steps:";
+var NO_LASTING_STATE = "@transient";
+var BEGAN_AT = "@began";
+var CAPTURED_FROM = "@first";
+var RECALLED = "&";
+var STREAM_BEGAN = "began:";
+function recallMark(topic) {
+  return RECALLED + hashOf(topic).toString("base64", 0, 6);
+}
+function recallStart(topic, metadata) {
+  const marks = new Map(decodeMetadata(metadata)?.marks);
+  const hasBegun = marks.keys().some((name) => name.startsWith(STREAM_BEGAN));
+  return marks.get(recallMark(topic)) ?? (hasBegun ? marks.get(BEGAN_AT) ?? 0 : void 0);
+}
+function shapeMark({ name, shape }) {
+  return [shapeMarkName(name), hashOf(shape).readUInt32BE()];
+}
+function ownTopicsOf(applicationId, offsets) {
+  const names = new Set(
+    offsets.flatMap(({ metadata }) => decodeMetadata(metadata)?.marks.map(([name]) => name) ?? [])
+  );
+  return (topic) => {
+    const [, store] = /^(.*)-changelog$/.exec(topic.slice(applicationId.length + 1)) ?? [];
+    return store === void 0 ? offsets.some((one) => one.topic === topic) : names.has(shapeMarkName(store));
+  };
+}
+function shapeMarkName(store) {
+  return `#${hashOf(store).toString("base64", 0, 6)}`;
+}
+function hashOf(text2) {
+  return (0, import_node_crypto.createHash)("sha256").update(text2).digest();
+}
+function formatMark(store) {
+  const [key = -1, value = -1] = store.formats?.map((format) => FORMATS.indexOf(format)) ?? [];
+  return [`$${shapeMark(store)[0].slice(1, 6)}`, 10 * key + value];
+}
+function encodeMetadata({ timeMs, marks }) {
+  const bytes2 = import_node_buffer4.Buffer.alloc(marks.reduce((sum2, [name]) => sum2 + 12 + import_node_buffer4.Buffer.byteLength(name), 13));
+  let at = bytes2.writeBigInt64BE(BigInt(timeMs), bytes2.writeInt8(VERSION));
+  if (marks.length > 0) at = bytes2.writeInt32BE(marks.length, at);
+  for (const [name, value] of marks) {
+    at = bytes2.writeInt32BE(import_node_buffer4.Buffer.byteLength(name), at);
+    at = bytes2.writeBigInt64BE(BigInt(value), at + bytes2.write(name, at));
+  }
+  return bytes2.toString("base64", 0, at);
+}
+function decodeMetadata(text2) {
+  const bytes2 = import_node_buffer4.Buffer.from(text2, "base64");
+  if (bytes2.length < 9 || bytes2[0] !== 1 && bytes2[0] !== VERSION) return void 0;
+  const marks = [];
+  for (let at = 13; at + 12 <= bytes2.length; ) {
+    const end = at + 4 + bytes2.readUInt32BE(at);
+    if (end + 8 > bytes2.length) return void 0;
+    marks.push([bytes2.toString("utf8", at + 4, end), Number(bytes2.readBigInt64BE(end))]);
+    at = end + 8;
+  }
+  return { timeMs: Number(bytes2.readBigInt64BE(1)), marks };
+}
+
+// streams/topology/lineage.ts
+var import_node_crypto2 = __toESM(require_node_crypto(), 1);
 
 // streams/topology/order.ts
 function ordersOf(groups, isFormer = false) {
@@ -1117,7 +1180,7 @@ function lineagesOf(nodes) {
     const before = feeding(node).length === 0 ? [""] : pathsOf(feeding(node));
     paths.set(
       node,
-      operation === void 0 ? before : [hashOf([operation, before, table && paths.get(table)])]
+      operation === void 0 ? before : [hashOf2([operation, before, table && paths.get(table)])]
     );
   }
   return (store) => {
@@ -1130,15 +1193,15 @@ function lineagesOf(nodes) {
     return {
       topics: [...reached(writers, feeding)].flatMap(topicsOf),
       wholeTopics: [...giveRows].filter(({ plan }) => subtracts || plan.kind === "source" && plan.table === "captured").flatMap(topicsOf),
-      fingerprint: hashOf(pathsOf(writers))
+      fingerprint: hashOf2(pathsOf(writers))
     };
   };
 }
-function hashOf(parts) {
-  return (0, import_node_crypto.createHash)("sha256").update(JSON.stringify(parts)).digest("base64url");
+function hashOf2(parts) {
+  return (0, import_node_crypto2.createHash)("sha256").update(JSON.stringify(parts)).digest("base64url");
 }
 function tokenOf(parts) {
-  return hashOf(parts).replaceAll(/[^a-z]/g, "").slice(0, 8);
+  return hashOf2(parts).replaceAll(/[^a-z]/g, "").slice(0, 8);
 }
 
 // streams/operators/column-types.ts
@@ -1197,7 +1260,7 @@ var untilTruncated = (context) => (record) => {
   if (header) {
     const { topic, offset } = context.place();
     const [passed, number] = [
-      context.mark(`truncated:${hashOf([topic]).slice(0, 5)}`),
+      context.mark(`truncated:${hashOf2([topic]).slice(0, 5)}`),
       Number(String(header.value))
     ];
     if (passed.value < number && offset > 0) context.refuse(...truncationRefusal(topic, String(number)));
@@ -1207,16 +1270,16 @@ var untilTruncated = (context) => (record) => {
 };
 function withoutRepeats(topics, keys) {
   const checks = topics.map(columnTypeCheck);
-  const id = hashOf(topics).slice(0, 5);
+  const id = hashOf2(topics).slice(0, 5);
   const warned = /* @__PURE__ */ new Set();
   return (context) => {
     const ownChecks = checks.map((check) => check(context, void 0));
     const whole2 = `@keys:${id}`;
-    const isWhole = context.committedMarks.every((names) => names.has(whole2) || !names.has(`began:${id}`));
+    const isWhole = context.committedMarks.every((names) => names.has(whole2) || !names.has(STREAM_BEGAN + id));
     if (isWhole) context.mark(whole2).value = 1;
     const hasAllKeys = !keys.isImplicit || isWhole;
     const wasReading = readingTimeOf(context, id, topics.length);
-    const firstLsns = topics.map((topic) => context.mark(`lsn:${hashOf([topic]).slice(0, 5)}`));
+    const firstLsns = topics.map((topic) => context.mark(`lsn:${hashOf2([topic]).slice(0, 5)}`));
     function warn(message) {
       if (!warned.has(message)) context.warn(message);
       warned.add(message);
@@ -1266,7 +1329,7 @@ function runOf({ headers }) {
   return String(headers.find(({ key }) => key === "__debezium.context.runId")?.value ?? "").slice(0, 8);
 }
 function readingTimeOf(context, id, topics) {
-  const [began, firsts] = [context.mark(`began:${id}`), context.mark(`firsts:${id}`)];
+  const [began, firsts] = [context.mark(STREAM_BEGAN + id), context.mark(`firsts:${id}`)];
   if (began.value < 0) began.value = context.now("wall");
   return (timeMs) => {
     if (context.place().offset === 0) firsts.value = Math.max(0, firsts.value) + 1;
@@ -3389,7 +3452,7 @@ var NearMisses = class {
 };
 
 // streams/operators/subscriptions.ts
-var import_node_buffer4 = __toESM(require_node_buffer(), 1);
+var import_node_buffer5 = __toESM(require_node_buffer(), 1);
 var [LEAVE, JOIN] = [0, 2];
 var NO_HASH = 128;
 var IS_EMPTY = 64;
@@ -3426,7 +3489,7 @@ var word = (value) => BigInt.asUintN(64, value);
 var rotated = (value, bits) => word(value << bits) | value >> 64n - bits;
 var folded = (value) => value ^ value >> 33n;
 var mixed = (value) => folded(word(folded(word(folded(word(value)) * 0xff51afd7ed558ccdn)) * 0xc4ceb9fe1a85ec53n));
-function hashOf2(value) {
+function hashOf3(value) {
   if (value === null) return "";
   const bytes2 = unpack(value + "\0".repeat(HASH_BYTES));
   let [a, b] = [SEED, SEED];
@@ -3440,7 +3503,7 @@ function hashOf2(value) {
   a ^= BigInt(value.length);
   b ^= BigInt(value.length);
   const [first, second] = [mixed(a + b), mixed(a + 2n * b)];
-  const hash = import_node_buffer4.Buffer.allocUnsafe(HASH_BYTES);
+  const hash = import_node_buffer5.Buffer.allocUnsafe(HASH_BYTES);
   hash.writeBigUInt64BE(word(first + 2n * second), hash.writeBigUInt64BE(word(first + second)));
   return pack(hash);
 }
@@ -3570,7 +3633,7 @@ function subscribing(own, foreign, keyOf) {
     return ({ key, value: change, timestamp, headers }) => {
       const { value, former } = change;
       if (value === null && former === null) return;
-      const subscriber = { hash: hashOf2(own.values.packNullable(value)), key: own.keys.pack(key), partition };
+      const subscriber = { hash: hashOf3(own.values.packNullable(value)), key: own.keys.pack(key), partition };
       function foreignKeyOf(row) {
         const given = row === null ? null : keyOf(row, key);
         const foreignKey = foreign.numbers?.convert(given) ?? given;
@@ -3709,7 +3772,7 @@ function resolving(own, foreign, kind, joiner) {
     return (record) => {
       const { hash, value } = record.value;
       const row = find(record.key).value;
-      if (hashOf2(own.values.packNullable(row)) !== hash) return;
+      if (hashOf3(own.values.packNullable(row)) !== hash) return;
       const hasResult = row !== null && (value !== null || kind !== "join");
       context.forward(
         withValue(record, hasResult ? joiner(row, foreign.values.unpackNullable(value), record.key) : null)
@@ -4741,8 +4804,8 @@ var Queries = class {
 };
 
 // streams/runtime/query-server.ts
-var import_node_buffer5 = __toESM(require_node_buffer(), 1);
-var import_node_crypto2 = __toESM(require_node_crypto(), 1);
+var import_node_buffer6 = __toESM(require_node_buffer(), 1);
+var import_node_crypto3 = __toESM(require_node_crypto(), 1);
 var import_node_os = __toESM(require_node_os(), 1);
 
 // common/http/host.ts
@@ -4901,7 +4964,7 @@ async function serveQueries(context, application) {
 }
 async function answer({ method, url, headers }, context, application) {
   const { token } = context.settings.query;
-  if (token && !(0, import_node_crypto2.timingSafeEqual)(digestOf(headers.authorization ?? ""), digestOf(`Bearer ${token}`)))
+  if (token && !(0, import_node_crypto3.timingSafeEqual)(digestOf(headers.authorization ?? ""), digestOf(`Bearer ${token}`)))
     return [401, { message: "Send the query.token in the header Authorization: Bearer TOKEN." }];
   if (!token && !isOwnName(askedName(headers)))
     return [403, { message: "Without a query.token, ask for localhost or 127.0.0.1." }];
@@ -4917,7 +4980,7 @@ async function answer({ method, url, headers }, context, application) {
   if (route === "rows") {
     if (parameters.get("processId") !== context.processId)
       throw new StoreUnavailableError("Another process listens there now.");
-    const bytes2 = import_node_buffer5.Buffer.from(parameters.get("key") ?? "", "base64url");
+    const bytes2 = import_node_buffer6.Buffer.from(parameters.get("key") ?? "", "base64url");
     return [
       200,
       application.queries().localRows({ ...question, key: pack(bytes2) }, String(parameters.get("task")))
@@ -4954,7 +5017,7 @@ function statusOf(error) {
   return error instanceof RangeError || error instanceof URIError ? 400 : 500;
 }
 function digestOf(text2) {
-  return (0, import_node_crypto2.createHash)("sha256").update(text2).digest();
+  return (0, import_node_crypto3.createHash)("sha256").update(text2).digest();
 }
 
 // streams/runtime/schemas.ts
@@ -5681,63 +5744,6 @@ function progressText({ store, partition, restored, total, elapsedMs }) {
 // streams/runtime/topics.ts
 var import_api8 = require("./client.js");
 
-// streams/tasks/offset-metadata.ts
-var import_node_buffer6 = __toESM(require_node_buffer(), 1);
-var import_node_crypto3 = __toESM(require_node_crypto(), 1);
-var VERSION = 2;
-var STEPS = "@steps:";
-var NO_LASTING_STATE = "@transient";
-var BEGAN_AT = "@began";
-var CAPTURED_FROM = "@first";
-var RECALLED = "&";
-function recallMark(topic) {
-  return RECALLED + hashOf3(topic).toString("base64", 0, 6);
-}
-function shapeMark({ name, shape }) {
-  return [shapeMarkName(name), hashOf3(shape).readUInt32BE()];
-}
-function ownTopicsOf(applicationId, offsets) {
-  const names = new Set(
-    offsets.flatMap(({ metadata }) => decodeMetadata(metadata)?.marks.map(([name]) => name) ?? [])
-  );
-  return (topic) => {
-    const [, store] = /^(.*)-changelog$/.exec(topic.slice(applicationId.length + 1)) ?? [];
-    return store === void 0 ? offsets.some((one) => one.topic === topic) : names.has(shapeMarkName(store));
-  };
-}
-function shapeMarkName(store) {
-  return `#${hashOf3(store).toString("base64", 0, 6)}`;
-}
-function hashOf3(text2) {
-  return (0, import_node_crypto3.createHash)("sha256").update(text2).digest();
-}
-function formatMark(store) {
-  const [key = -1, value = -1] = store.formats?.map((format) => FORMATS.indexOf(format)) ?? [];
-  return [`$${shapeMark(store)[0].slice(1, 6)}`, 10 * key + value];
-}
-function encodeMetadata({ timeMs, marks }) {
-  const bytes2 = import_node_buffer6.Buffer.alloc(marks.reduce((sum2, [name]) => sum2 + 12 + import_node_buffer6.Buffer.byteLength(name), 13));
-  let at = bytes2.writeBigInt64BE(BigInt(timeMs), bytes2.writeInt8(VERSION));
-  if (marks.length > 0) at = bytes2.writeInt32BE(marks.length, at);
-  for (const [name, value] of marks) {
-    at = bytes2.writeInt32BE(import_node_buffer6.Buffer.byteLength(name), at);
-    at = bytes2.writeBigInt64BE(BigInt(value), at + bytes2.write(name, at));
-  }
-  return bytes2.toString("base64", 0, at);
-}
-function decodeMetadata(text2) {
-  const bytes2 = import_node_buffer6.Buffer.from(text2, "base64");
-  if (bytes2.length < 9 || bytes2[0] !== 1 && bytes2[0] !== VERSION) return void 0;
-  const marks = [];
-  for (let at = 13; at + 12 <= bytes2.length; ) {
-    const end = at + 4 + bytes2.readUInt32BE(at);
-    if (end + 8 > bytes2.length) return void 0;
-    marks.push([bytes2.toString("utf8", at + 4, end), Number(bytes2.readBigInt64BE(end))]);
-    at = end + 8;
-  }
-  return { timeMs: Number(bytes2.readBigInt64BE(1)), marks };
-}
-
 // streams/runtime/partition-counts.ts
 function partitionCounts({ subtopologies }, applicationId, existing, resetAdvice = "") {
   const nameOf3 = (topic) => topicName(applicationId, topic);
@@ -5886,7 +5892,7 @@ var StoreHistory = class {
     return void 0;
   }
   #idOf({ changelog }) {
-    return hashOf([changelog, this.#topicIds.get(changelog)]).slice(0, ID_CHARS);
+    return hashOf2([changelog, this.#topicIds.get(changelog)]).slice(0, ID_CHARS);
   }
 };
 function lackOf({ plan, wholeTopics }, offsets) {
@@ -9280,11 +9286,11 @@ var TaskSet = class {
       duty.starts = startsOf(duty);
     }
   }
-  /** Where the records begin that release 0.6 has processed in between, as far as the topics still have them. */
+  /** Where the records begin that release 0.6 has processed, as far as the topics still have them. */
   async #recallsOf(starts) {
     const recalls = [];
     for (const { topic, partition, offset, metadata = "" } of starts) {
-      const from = new Map(decodeMetadata(metadata)?.marks).get(recallMark(topic)) ?? offset;
+      const from = recallStart(topic, metadata) ?? offset;
       const { nodes } = this.#plans.get(topic);
       const isWanted = nodes.some(
         (node) => node.kind === "source" && node.recall && node.topics.some(({ name }) => name === topic)

@@ -3,6 +3,7 @@ import { REPEATED, SHARED_KEY, SUPERSEDED, TRUNCATED } from '../../common/change
 import { type Fields, snapshotRows } from '../change-events.ts'
 import { truncationRefusal } from '../reset-advice.ts'
 import type { Layout } from '../stores/layouts.ts'
+import { STREAM_BEGAN } from '../tasks/offset-metadata.ts'
 import { hashOf } from '../topology/lineage.ts'
 import type { NodeContext, Rows, SourceNode, StreamRecord } from '../topology/plan.ts'
 import { columnTypeCheck } from './column-types.ts'
@@ -34,7 +35,7 @@ export function withoutRepeats(topics: readonly string[], keys: Layout): Operato
     const ownChecks = checks.map((check) => check(context, undefined))
     // Release 0.6 fills no implicit store. It drops this mark, because compaction may take keys before they are recalled.
     const whole = `@keys:${id}`
-    const isWhole = context.committedMarks.every((names) => names.has(whole) || !names.has(`began:${id}`))
+    const isWhole = context.committedMarks.every((names) => names.has(whole) || !names.has(STREAM_BEGAN + id))
     if (isWhole) context.mark(whole).value = 1
     const hasAllKeys = !keys.isImplicit || isWhole
     const wasReading = readingTimeOf(context, id, topics.length)
@@ -68,7 +69,7 @@ export function withoutRepeats(topics: readonly string[], keys: Layout): Operato
   }
 }
 
-/** Stores the keys of records that release 0.6 has processed in between. */
+/** Stores the keys of records that release 0.6 has processed. */
 export function recallKeys(keys: Layout): SourceNode['recall'] {
   return (rowsOf, topic, record) => {
     if (hasOwnKey(record) && !has(record, SUPERSEDED)) noteKey(rowsOf(keys.name), keys, topic, record)
@@ -101,7 +102,7 @@ function runOf({ headers }: StreamRecord): string {
 
 /** Call the result for each record. It says whether the stream began before that time, or before compaction took any first record. */
 function readingTimeOf(context: NodeContext, id: string, topics: number): (timeMs: number) => boolean {
-  const [began, firsts] = [context.mark(`began:${id}`), context.mark(`firsts:${id}`)]
+  const [began, firsts] = [context.mark(STREAM_BEGAN + id), context.mark(`firsts:${id}`)]
   if (began.value < 0) began.value = context.now('wall')
   return (timeMs) => {
     if (context.place()!.offset === 0) firsts.value = Math.max(0, firsts.value) + 1

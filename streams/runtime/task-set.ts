@@ -17,7 +17,7 @@ import {
 import { COMMIT_AT_BYTES } from '../state/committed-rows.ts'
 import { TaskState } from '../state/task-state.ts'
 import type { InputRecord, TaskHost } from '../tasks/host.ts'
-import { decodeMetadata, recallMark } from '../tasks/offset-metadata.ts'
+import { recallStart } from '../tasks/offset-metadata.ts'
 import { Task } from '../tasks/task.ts'
 import { changelogName, sourcesOf, type Subtopology, topicName } from '../topology/plan.ts'
 import type { Copy } from './assignment.ts'
@@ -373,11 +373,11 @@ export class TaskSet {
     }
   }
 
-  /** Where the records begin that release 0.6 has processed in between, as far as the topics still have them. */
+  /** Where the records begin that release 0.6 has processed, as far as the topics still have them. */
   async #recallsOf(starts: readonly PartitionOffset[]): Promise<PartitionOffset[]> {
     const recalls: PartitionOffset[] = []
     for (const { topic, partition, offset, metadata = '' } of starts) {
-      const from = new Map(decodeMetadata(metadata)?.marks).get(recallMark(topic)) ?? offset
+      const from = recallStart(topic, metadata) ?? offset
       const { nodes } = this.#plans.get(topic)!
       const isWanted = nodes.some(
         (node) => node.kind === 'source' && node.recall && node.topics.some(({ name }) => name === topic),

@@ -27,9 +27,19 @@ export const CAPTURED_FROM = '@first'
 /** Begins the name of a `recallMark`. Release 0.6 carries such a mark on unchanged, so it falls behind the offset. */
 export const RECALLED = '&'
 
+/** Begins the name of the mark that has the time when a captured stream began. */
+export const STREAM_BEGAN = 'began:'
+
 /** Its value is the offset up to which a source with `recall` has had the topic's records. */
 export function recallMark(topic: string): string {
   return RECALLED + hashOf(topic).toString('base64', 0, 6)
+}
+
+/** Where the records begin that release 0.6 may have processed. Undefined if no captured stream has committed these marks. */
+export function recallStart(topic: string, metadata: string): number | undefined {
+  const marks = new Map(decodeMetadata(metadata)?.marks)
+  const hasBegun = marks.keys().some((name) => name.startsWith(STREAM_BEGAN))
+  return marks.get(recallMark(topic)) ?? (hasBegun ? (marks.get(BEGAN_AT) ?? 0) : undefined)
 }
 
 /** A changelog does not show the size of its windows. This short mark does, also to a process without the store's file. */

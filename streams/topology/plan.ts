@@ -80,7 +80,7 @@ export interface SourceNode {
   readonly table?: 'plain' | 'captured' | undefined
   /** Gets the last value of each partition of a topic when the application starts, the newest first. */
   readonly preview?: ((last: readonly LastRecord[]) => void) | undefined
-  /** Gets the records that release 0.6 has processed since this release last had the task. They reach no step. */
+  /** Gets the records that release 0.6 has processed. They reach no step. */
   readonly recall?:
     | ((rowsOf: (store: string) => Rows, topic: string, record: StreamRecord) => void)
     | undefined

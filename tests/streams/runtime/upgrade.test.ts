@@ -160,7 +160,7 @@ test('a captured stream rolls from the last release and back, and leaves out the
   expect(ids).toEqual([0, 1, 2, 3])
 }, 120_000)
 
-describe('a captured stream that began with this release', () => {
+describe('a captured stream whose releases take turns', () => {
   let ids: unknown[] = []
   let running: present.KafkaStreams | undefined
   const steps: Steps = (builder, { captured }) =>
@@ -189,6 +189,8 @@ describe('a captured stream that began with this release', () => {
 
   test.each([
     ['a migration', 'present last present', repeat],
+    ['a requested snapshot', 'last present', requested],
+    ['a requested snapshot', 'last last present last present', requested],
     ['a requested snapshot', 'present last present', requested],
     ['a requested snapshot', 'present last present last present present', requested],
   ])(

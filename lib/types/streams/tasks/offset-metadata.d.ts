@@ -13,8 +13,12 @@ export declare const BEGAN_AT = "@began";
 export declare const CAPTURED_FROM = "@first";
 /** Begins the name of a `recallMark`. Release 0.6 carries such a mark on unchanged, so it falls behind the offset. */
 export declare const RECALLED = "&";
+/** Begins the name of the mark that has the time when a captured stream began. */
+export declare const STREAM_BEGAN = "began:";
 /** Its value is the offset up to which a source with `recall` has had the topic's records. */
 export declare function recallMark(topic: string): string;
+/** Where the records begin that release 0.6 may have processed. Undefined if no captured stream has committed these marks. */
+export declare function recallStart(topic: string, metadata: string): number | undefined;
 /** A changelog does not show the size of its windows. This short mark does, also to a process without the store's file. */
 export declare function shapeMark({ name, shape }: StorePlan): [name: string, value: number];
 /** Whether the offsets show that an internal topic is the application's. The mark of a shape outlasts its store. */
