@@ -121,6 +121,35 @@ test('a padded key stops a join, also at its next start, and the advice helps', 
   await waitUntil(() => joined.get(1) === true, 'the order has its shop')
 })
 
+test('a key whose type has changed stops a join, which matches after the advised refill and reset', async () => {
+  const [orders, rates] = [await scene.topic('orders', 2, WHOLE), await scene.topic('rates', 1, WHOLE)]
+  const topology = () =>
+    built((b) =>
+      b
+        .table(orders, captured({ store: 'orders' }))
+        .join(b.table(rates, captured({ store: 'rates' })), () => true, {
+          by: (order) => order['rate'],
+          store: 'joined',
+        }),
+    )
+  const id = { field: 'id', name: 'org.apache.kafka.connect.data.Decimal', parameters: { scale: '2' } }
+  const rate = (base64: string) => ({
+    ...change(1, {}),
+    key: JSON.stringify({ schema: { type: 'struct', fields: [id] }, payload: { id: base64 } }),
+  })
+  const [one, two] = [rate('ZA=='), rate('AMg=')]
+  await scene.write(rates, [change(2, {}), one])
+  await scene.write(orders, [change(1, { rate: 1 }), change(2, { rate: 2 })])
+  const failure = await scene.failureOf({}, topology())
+  expect(failure).toContain('emptied=true')
+  // What the connector does for that request.
+  await deleteRecords(scene.cluster, [{ topic: rates, partition: 0, offset: -1 }])
+  await scene.write(rates, [one, two])
+  await scene.follow(failure)
+  const joined = (await scene.start({}, topology())).store('joined')
+  await waitUntil(() => joined.get(1) === true && joined.get(2) === true, 'the orders have their rates')
+})
+
 test('a row that lacks a value stops the application, and its advice needs no reset', async () => {
   const topic = await scene.topic('in', 1, WHOLE)
   await scene.write(topic, [change(1, { text: '__debezium_unavailable_value' })])

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 
-import type { Value } from '../../../../connect/plugin/data.ts'
+import type { Position, Value } from '../../../../connect/plugin/data.ts'
 import { bzip2, xz, zstd } from '../../../setup/compressors.ts'
 import { both, describeWith } from '../../../support/requires.ts'
 import { follow, followAdvice, newPath, rotated } from './follow.ts'
@@ -15,6 +15,26 @@ const packWith = (program: string) => (from: string, to: string) => {
   writeFileSync(`${to}.${ending}`, execFileSync(program, ['-1'], { input: readFileSync(from) }))
 }
 
+/** Reads the next line in a process that the shell has prepared with this command. */
+function firstLineInProcess(file: string, positions: readonly Position[], preparation: string) {
+  const script = `
+    const { FollowedFile } = await import(process.argv[1])
+    const [file, offset] = JSON.parse(process.argv[2])
+    for await (const [line] of new FollowedFile(file, 100, undefined, {}).lines(offset)) {
+      console.log(line.text)
+      break
+    }`
+  const module = join(import.meta.dirname, '../../../../connect/connectors/file/followed-file.ts')
+  const words = [process.execPath, '-e', script, module, JSON.stringify([file, positions.at(-1)!.offset])]
+  return spawnSync('sh', ['-c', `${preparation}; exec "$@"`, 'sh', ...words], { encoding: 'utf8' })
+}
+
+test('an archive that does not fit into the temporary folder stops the task until there is room', async () => {
+  const { file, first } = await rotated(packWith('gzip'))
+  expect(firstLineInProcess(file, first.positions, 'ulimit -f 1').stderr).toContain('Make room there.')
+  expect(firstLineInProcess(file, first.positions, 'true').stdout).toBe('unread\n')
+})
+
 await describeWith(both(xz, both(bzip2, zstd)), 'the unread lines of a packed file', () => {
   test.each(['xz', 'bzip2'])('arrive if it is compressed with %s', async (program) => {
     const { file, first } = await rotated(packWith(program))
@@ -24,23 +44,7 @@ await describeWith(both(xz, both(bzip2, zstd)), 'the unread lines of a packed fi
 
   test('stop a task that lacks the program, and arrive after either advice', async () => {
     const { file, first } = await rotated(packWith('xz'))
-    const script = `
-      const { FollowedFile } = await import(process.argv[1])
-      const [file, offset] = JSON.parse(process.argv[2])
-      for await (const [line] of new FollowedFile(file, 100, undefined, {}).lines(offset)) {
-        console.log(line.text)
-        break
-      }`
-    const module = join(import.meta.dirname, '../../../../connect/connectors/file/followed-file.ts')
-    const run = (PATH: string) =>
-      spawnSync(
-        process.execPath,
-        ['-e', script, module, JSON.stringify([file, first.positions.at(-1)!.offset])],
-        {
-          env: { PATH },
-          encoding: 'utf8',
-        },
-      )
+    const run = (PATH: string) => firstLineInProcess(file, first.positions, `PATH='${PATH}'`)
     const [message] = /Install xz for the worker.*/.exec(run(newPath('nothing')).stderr)!
     expect(run(process.env['PATH']!).stdout).toBe('unread\n')
     followAdvice(message)
