@@ -70,23 +70,28 @@ export async function runCase(seed: number, index: number): Promise<void> {
   try {
     if (random.chance(0.2)) {
       fuzzBatch(random)
+      checkTimeSince(before)
     } else if (random.chance(LOGINS)) {
       what = 'a login'
       await fuzzLogin(random)
+      checkTimeSince(before)
     } else {
       const message = random.pick(MESSAGES)
       const version = message.versions.min + random.below(message.versions.max - message.versions.min + 1)
       what = `${message.name} v${version}`
       fuzzMessage(message, version, random)
     }
-    // Only the processor time of this thread counts, because a busy machine may delay it.
-    const { user, system } = process.threadCpuUsage(before)
-    const tookMs = (user + system) / 1000
-    if (tookMs > MAX_CASE_MS) throw new Error(`it took ${Math.round(tookMs)} ms of the processor`)
   } catch (error) {
     const again = `npm run fuzz -- --seed ${seed} --case ${index}`
     throw new FuzzFailure(`${what}: ${(error as Error).stack}\nagain: ${again}`, { cause: error })
   }
+}
+
+/** Only the processor time of this thread counts, because a busy machine may delay it. */
+function checkTimeSince(before: NodeJS.CpuUsage): void {
+  const { user, system } = process.threadCpuUsage(before)
+  const tookMs = (user + system) / 1000
+  if (tookMs > MAX_CASE_MS) throw new Error(`it took ${Math.round(tookMs)} ms of the processor`)
 }
 
 function fuzzMessage(message: Message<Fields>, version: number, random: Random): void {
@@ -132,11 +137,14 @@ function decodeHostile(message: Message<Fields>, version: number, bytes: Buffer)
 const REFUSED = Symbol('malformed')
 
 function decodeOrRefuse(decode: () => unknown): unknown {
+  const before = process.threadCpuUsage()
   try {
     return decode()
   } catch (error) {
     if (error instanceof MalformedFrameError) return REFUSED
     throw error
+  } finally {
+    checkTimeSince(before)
   }
 }
 
