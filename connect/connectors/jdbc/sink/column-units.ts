@@ -30,7 +30,7 @@ export class ColumnUnits {
   readonly #context: SinkContext<typeof SETTINGS>
   readonly #path: readonly string[]
   readonly #offsets: OffsetsTable
-  /** By the name of the column. */
+  /** The unit of each column, by column name. */
   readonly #units = new Map<string, Meaning>()
 
   constructor(database: Database, path: readonly string[], context: SinkContext<typeof SETTINGS>) {

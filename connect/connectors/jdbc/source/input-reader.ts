@@ -122,7 +122,7 @@ export class InputReader {
     return hasSent
   }
 
-  /** If the ids have begun anew, the next rows come right after the highest one. */
+  /** Rewinds the offset to the table's highest id if its ids have restarted. */
   #moveBack(): void {
     const { id } = this.#ledger!.place
     if (!this.#order.isById || id === undefined || (this.#mark !== undefined && this.#mark >= BigInt(id)))
@@ -134,7 +134,7 @@ export class InputReader {
     this.#horizon = new Horizon()
   }
 
-  /** Only ids can begin anew. */
+  /** Reads the table's storage ids. Only mode=incrementing needs them, because ids can restart. */
   async #readStorage(): Promise<string[]> {
     const { path, from } = this.#input
     if (!path || !this.#order.isById) return []

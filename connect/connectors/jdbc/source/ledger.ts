@@ -9,7 +9,7 @@ export interface Tally {
   readonly count: number
   /** The sum of the checksums of the rows' places, in 32 bits. */
   readonly keySum: number
-  /** The same for their content. It is 0 where ids cannot begin anew. */
+  /** The sum of the checksums of the rows' content. It is 0 except for a table with mode=incrementing. */
   readonly contentSum: number
   /** Only with mode=incrementing. */
   readonly lowestId?: string | undefined

@@ -17,7 +17,7 @@ import type { Place, RowOrder } from './row-order.ts'
 
 /** Bounds each statement, and what one check costs beyond the recent spans. */
 const PIECE_ROWS = 250_000
-/** Of a table's partitions. One that stays shows that the table is the same. */
+/** The ledger keeps the storage ids of this many table partitions. If one of them remains, the table was not replaced. */
 const STORAGE_IDS = 8
 
 export interface CountedTable {
@@ -52,7 +52,7 @@ export class Recount {
   readonly #ledger: Ledger
   /** The old span whose turn it is, and the tally of its rows after `to`. */
   #turn: { span: Span; to: Place; tally: Tally } | undefined
-  /** By chance, so that frequent restarts leave out no span. */
+  /** The count starts at a random number, so that frequent restarts skip no span. */
   #turns = randomInt(2 ** 30)
 
   constructor(table: CountedTable, ledger: Ledger) {
