@@ -19,6 +19,8 @@ const MADE_IN = '/tmp/brokerkit-sample'
 const LOCAL = '.brokerkit/local'
 /** Clients with a certificate connect this far above a broker's first port. */
 const MTLS_OFFSET = 200
+/** `provision` adds this ACL where it is missing, so that no OAuth token can name the certificate's user. */
+const RESERVATION = '4 3 kafka-cluster OAuth:sensor * 2 2'
 const TIMEOUT_MS = 300_000
 const newPath = tempFolder()
 
@@ -73,7 +75,8 @@ test.each(releasesWith('secure-local-cluster'))(
     })
     try {
       await provision(place)
-      await expectSecure(sample, place, `127.0.0.1:${first}`, { ca })
+      const acls = [...new Set([...sample.view.acls, RESERVATION])].toSorted()
+      await expectSecure({ ...sample, view: { ...sample.view, acls } }, place, `127.0.0.1:${first}`, { ca })
       expect(readableLogsIn(place)).toEqual([])
       expect(await sensor.readAll('sealed', 0)).toContain(SECRET)
       expect(await sensor.produce('sealed', 0, [SECRET])).toBe('TOPIC_AUTHORIZATION_FAILED')
