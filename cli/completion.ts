@@ -2,6 +2,7 @@
  * Writes scripts with which a shell completes commands, options and choices. A script has all words in it, so the Tab key starts no
  * program. Where it knows no word, the shell completes file names.
  */
+import { shellWord } from '../common/runtime/words.ts'
 import { dashed } from './help.ts'
 import type { Tool } from './tool.ts'
 
@@ -41,7 +42,7 @@ compdef _brokerkit ${programsOf(all)}
 /** A function for bash and zsh. It gets the command and the previous word, and sets `offered`. */
 function wordsFunction(all: readonly Completable[]): string {
   const row = (name: string, previous: readonly string[], words: readonly string[]): string =>
-    `    ${previous.map((word) => `${name}:${word}`).join('|')}) offered=${quoted(words.join(' '))} ;;`
+    `    ${previous.map((word) => `${name}:${word}`).join('|')}) offered=${shellWord(words.join(' '))} ;;`
   const rows = all.flatMap(({ name, options, commands = {} }) => [
     ...Object.entries(options)
       .filter(([, { value, optionalValue, choices }]) => choices ?? (value !== undefined && !optionalValue))
@@ -65,7 +66,11 @@ function fish(all: readonly Completable[]): string {
     const words = [
       ...Object.entries(commands).map(([command, does]) => `-a ${command} ${described(does)}`),
       ...Object.entries(options).map(([key, { value, optionalValue, choices, help }]) => {
-        const takes = choices ? ` -x -a ${quoted(choices.join(' '))}` : value && !optionalValue ? ' -r' : ''
+        const takes = choices
+          ? ` -x -a ${shellWord(choices.join(' '))}`
+          : value && !optionalValue
+            ? ' -r'
+            : ''
         return `${key.length === 1 ? '-s' : '-l'} ${key}${takes} ${described(help)}`
       }),
     ]
@@ -80,9 +85,5 @@ function fish(all: readonly Completable[]): string {
 
 /** The first sentence of a help text. In fish, a backslash escapes also between single quotes. */
 function described(help: string): string {
-  return `-d ${quoted(help.split(/\.(?:\s|$)/)[0]!.replaceAll('\\', '\\\\'))}`
-}
-
-function quoted(text: string): string {
-  return `'${text.replaceAll("'", String.raw`'\''`)}'`
+  return `-d ${shellWord(help.split(/\.(?:\s|$)/)[0]!.replaceAll('\\', '\\\\'))}`
 }

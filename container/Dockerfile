@@ -9,9 +9,10 @@ COPY . .
 RUN node container/fetch-etcd.ts /usr/local/bin/etcd && node container/write-notices.ts
 
 FROM debian:13-slim
-# The second line of packages is for the health checks and start commands of compose files.
+# The second line of packages is for the health checks and start commands of compose files. With the third, the file source reads rotated archives.
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libatomic1 tini \
     curl jq net-tools netcat-openbsd procps \
+    bzip2 lz4 xz-utils \
     && rm -rf /var/lib/apt/lists/*
 COPY --from=build /usr/local/bin/etcd /usr/local/bin/etcd
 COPY --from=build /opt/kafka /opt/kafka

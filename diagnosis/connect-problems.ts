@@ -1,8 +1,9 @@
 /** The state of connectors and workers, and their problems. `status` has the facts from a worker, the console from the status topic. */
 import { type Condition, type Warning, WARNING_KINDS } from '../common/runtime/connector-metrics.ts'
+import { shellWord } from '../common/runtime/words.ts'
 import type { NamedNode } from './kinds/row.ts'
 import type { Problem } from './known-problems.ts'
-import { inLine, shellWord } from './words.ts'
+import { inLine } from './words.ts'
 import { fix } from './steps.ts'
 
 /** The state of a connector or a task, as Kafka's REST API and its status topic have it. */

@@ -1,8 +1,8 @@
 /** Finds consumer groups and share groups that stand still, or fall further and further behind. Lag alone is no problem. */
-import { counted } from '../common/runtime/words.ts'
+import { counted, shellWord } from '../common/runtime/words.ts'
 import type { Problem } from './known-problems.ts'
 import { fix, type Fix } from './steps.ts'
-import { ageText, inLine, shellWord } from './words.ts'
+import { ageText, inLine } from './words.ts'
 
 export interface GroupFacts {
   readonly id: string

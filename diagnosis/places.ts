@@ -1,9 +1,10 @@
 /** Fits the advice of kinds/ to where a cluster runs: on hosts, on this machine, or elsewhere with another Kafka. */
+import { shellWord } from '../common/runtime/words.ts'
 import type { Finding } from './finding.ts'
 import { LESS_DATA, PROVISION } from './kinds/advice.ts'
 import type { NamedNode } from './kinds/row.ts'
 import { KNOWN_PROBLEMS, type Problem, type ProblemKind } from './known-problems.ts'
-import { shellWord, withOption } from './words.ts'
+import { withOption } from './words.ts'
 import { fix, type Fix, run, say } from './steps.ts'
 import { toolOptions, type ToolTarget } from './tool-options.ts'
 

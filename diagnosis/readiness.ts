@@ -1,8 +1,8 @@
 /** The problem of a node's service that has no findings of its own. */
+import { shellWord } from '../common/runtime/words.ts'
 import type { NamedNode } from './kinds/row.ts'
 import type { Problem } from './known-problems.ts'
 import { cutOffRegistry, type RegistryFacts } from './schema-problems.ts'
-import { shellWord } from './words.ts'
 import { fix } from './steps.ts'
 
 export interface Readiness extends RegistryFacts {

@@ -15,9 +15,9 @@ import {
   sinceText,
   userOf,
 } from './symptom-words.ts'
-import { ageText, inLine, shellWord } from './words.ts'
+import { ageText, inLine } from './words.ts'
 import { ERRORS, type ErrorName } from '../common/protocol/errors.ts'
-import { listed } from '../common/runtime/words.ts'
+import { listed, shellWord } from '../common/runtime/words.ts'
 
 const MAX_PROBLEMS = 20
 

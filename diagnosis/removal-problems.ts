@@ -1,9 +1,8 @@
 /** Finds records that are lost or have a copy fewer: files were removed, a disk went back, or an election was unclean. Each cause stands once, for all partitions. */
 import type { PartitionLoss, RemovedRecords, RevertedRecords, Symptoms } from '../common/runtime/symptoms.ts'
-import { counted, nounFor } from '../common/runtime/words.ts'
+import { counted, nounFor, shellWord } from '../common/runtime/words.ts'
 import type { Problem } from './known-problems.ts'
 import { fix, type Fix, say } from './steps.ts'
-import { shellWord } from './words.ts'
 
 const RUNBOOK = 'docs/runbooks/removed-files.md'
 const RESTORE_RUNBOOK = 'docs/runbooks/restore-one-disk.md'

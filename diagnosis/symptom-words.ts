@@ -1,8 +1,9 @@
 /** The phrases that the findings about clients share. */
 import type { Refused } from '../common/runtime/symptoms.ts'
+import { shellWord } from '../common/runtime/words.ts'
 import type { Place } from './places.ts'
 import { type Fix, run } from './steps.ts'
-import { inLine, shellWord } from './words.ts'
+import { inLine } from './words.ts'
 
 export const MAX_NAME_CHARS = 100
 export const MAX_NAMED = 3

@@ -1,5 +1,5 @@
 /** The connection options of the Kafka commands in findings, for both `doctor` and the console. */
-import { shellWord } from './words.ts'
+import { shellWord } from '../common/runtime/words.ts'
 
 /** A string is the bootstrap address of a plaintext cluster. */
 export type ToolTarget = string | { readonly bootstrap: string; readonly isSecure?: boolean }

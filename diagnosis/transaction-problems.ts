@@ -1,10 +1,10 @@
 /** Names the open transactions. A consumer with isolation.level=read_committed cannot read past the first record of one. */
 import { partitionOfKey } from '../common/protocol/java-hash.ts'
-import { counted } from '../common/runtime/words.ts'
+import { counted, shellWord } from '../common/runtime/words.ts'
 import { shownName, STILL_MS, typedName } from './group-problems.ts'
 import type { Problem } from './known-problems.ts'
 import { fix } from './steps.ts'
-import { ageText, shellWord } from './words.ts'
+import { ageText } from './words.ts'
 
 export interface OpenTransaction {
   readonly transactionalId: string

@@ -1,4 +1,5 @@
 /** The small phrases of findings. */
+import { shellWord } from '../common/runtime/words.ts'
 
 /** "node 1", or "nodes 1, 2 and 3". */
 export function namesOf(nodes: readonly { readonly id: number }[]): string {
@@ -21,11 +22,6 @@ export function ageText(ms: number): string {
 export function inLine(text: string, maxChars = Infinity): string {
   const shown = text.length > maxChars ? `${text.slice(0, maxChars - 1)}…` : text
   return shown.replaceAll('\t', ' ').replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?')
-}
-
-/** One word of a command line that a person copies into a shell. */
-export function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
 }
 
 /** Puts the option before the verb of each `npm run provision` in the text, unless it is there. */

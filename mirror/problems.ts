@@ -3,8 +3,7 @@ import { partitionName } from '../client/admin/leaders.ts'
 import type { TopicPartition } from '../client/cluster.ts'
 import type { MirrorProblem, MirrorProblemKind } from '../common/mirror.ts'
 import { KafkaError } from '../common/protocol/errors.ts'
-import { listed } from '../common/runtime/words.ts'
-import { shellWord } from '../diagnosis/words.ts'
+import { listed, shellWord } from '../common/runtime/words.ts'
 
 type ProblemScope = Pick<MirrorProblem, 'topic' | 'partition'>
 

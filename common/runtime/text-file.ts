@@ -7,6 +7,8 @@ import { inspect } from 'node:util'
 
 import { getBOMEncoding, legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 
+import { shellWord } from './words.ts'
+
 /** The message names the file, the line and the fix. It never has the value, which may be a secret. */
 export class EncodingError extends Error {
   override readonly name = 'EncodingError'
@@ -78,7 +80,7 @@ export function unmarkedUtf16(bytes: Uint8Array): 'UTF-16LE' | 'UTF-16BE' | unde
 function fixOf(source: string, encoding: string | undefined, title: string): string {
   if (encoding === undefined || process.platform === 'win32' || !isFile(source)) return 'Save it as UTF-8.'
   return (
-    `Save it as UTF-8. If it is in ${title}, type:\n  f='${source.replaceAll("'", String.raw`'\''`)}'; ` +
+    `Save it as UTF-8. If it is in ${title}, type:\n  f=${shellWord(source)}; ` +
     `cp -p "$f" "$f.utf8" && iconv -f ${encoding} -t UTF-8 "$f" > "$f.utf8" && mv "$f.utf8" "$f"`
   )
 }

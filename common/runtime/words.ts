@@ -1,4 +1,4 @@
-/** Lists and numbers in messages. */
+/** Lists, numbers and commands in messages. */
 
 /** "broker" or "brokers". */
 export function nounFor(count: number, one: string, many = `${one}s`): string {
@@ -22,4 +22,9 @@ export function firstLines(lines: readonly string[], shown: number): string[] {
 
 function restOf({ length }: readonly unknown[], shown: number): string[] {
   return length > shown ? [`and ${length - shown} more`] : []
+}
+
+/** One word of a command line for a POSIX shell. */
+export function shellWord(text: string): string {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
 }

@@ -1,7 +1,7 @@
 /** Pauses, resumes and restarts a connector. It writes to the workers' configuration topic as the visitor, so the console needs no login to their REST API. */
 import { Producer } from '../../client/producer/producer.ts'
 import { restartEntry, targetEntry } from '../../common/connector-records.ts'
-import { shellWord } from '../../diagnosis/words.ts'
+import { shellWord } from '../../common/runtime/words.ts'
 import { type Connectors, steerConnector } from '../api/connectors.ts'
 import { handler, type Handler, Refusal, type Visit } from '../http/handler.ts'
 import { demand } from './allowed.ts'

@@ -1,8 +1,7 @@
 /** `pause` and `resume`. */
 import { LATEST } from '../../client/admin/offsets.ts'
 import { ConfigError } from '../../common/properties/config-error.ts'
-import { listed } from '../../common/runtime/words.ts'
-import { shellWord } from '../../diagnosis/words.ts'
+import { listed, shellWord } from '../../common/runtime/words.ts'
 import { measureLag } from '../lag.ts'
 import { type NoteUpdate, postponed } from '../notes.ts'
 import { command as commandText } from '../problems.ts'

@@ -1,7 +1,8 @@
 /** What the queues lose in a rollback to the release before. */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { shellWord } from '../../common/runtime/words.ts'
 import { DELAY_KEY, PAUSED_KEY } from '../../common/share-groups.ts'
-import { inLine, shellWord } from '../../diagnosis/words.ts'
+import { inLine } from '../../diagnosis/words.ts'
 
 export function queueRemarks(groups: MetadataImage['groupConfigs'], release: string): string[] {
   return [...groups].flatMap(([group, settings]) => {

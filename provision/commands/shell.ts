@@ -2,6 +2,7 @@
  * Builds commands for a host's shell. A command is a list of words, and only `commandLine` turns words into shell text.
  * A script is fixed text. It gets its values as positional parameters ("$1"), never as part of the text.
  */
+import { shellWord } from '../../common/runtime/words.ts'
 
 export interface Command {
   readonly argv: readonly string[]
@@ -12,13 +13,10 @@ export interface Command {
 /** In the stderr of a command that found the disk full. */
 export const NO_SPACE = 'No space left on device'
 
-const SAFE_WORD = /^[A-Za-z0-9_@%+=:,./-]+$/
-
 /** Quotes one word for a POSIX shell. Throws for NUL, which no argument can contain. */
 export function quote(word: string): string {
   if (word.includes('\0')) throw new Error('a NUL byte cannot be passed to a command')
-  if (SAFE_WORD.test(word)) return word
-  return `'${word.replaceAll("'", String.raw`'\''`)}'`
+  return shellWord(word)
 }
 
 export function command(...argv: string[]): Command {

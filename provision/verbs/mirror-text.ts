@@ -1,8 +1,8 @@
 /** Puts the mirror's reports into words. A long list shows its most important entries. Names from the source stay on one line. */
 import type { LateGroup, MirrorProblem, MirrorStatus } from '../../common/mirror.ts'
 import { formatBytes } from '../../common/units.ts'
-import { counted, nounFor } from '../../common/runtime/words.ts'
-import { ageText, inLine, shellWord } from '../../diagnosis/words.ts'
+import { counted, nounFor, shellWord } from '../../common/runtime/words.ts'
+import { ageText, inLine } from '../../diagnosis/words.ts'
 import type { CheckReport, EndReport, SteerReport, VerifyReport } from '../../mirror/commands/reports.ts'
 import { userProblem } from '../cluster-file/cluster-file.ts'
 import { formatTable } from '../operator/table.ts'

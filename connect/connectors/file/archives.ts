@@ -9,6 +9,8 @@ import { pipeline, type Transform } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { createGunzip, createZstdDecompress } from 'node:zlib'
 
+import { shellWord } from '../../../common/runtime/words.ts'
+
 const FORMATS = new Map<string, readonly [program: string, builtIn?: () => Transform]>([
   ['.gz', ['gzip', createGunzip]],
   ['.zst', ['zstd', createZstdDecompress]],
@@ -72,13 +74,9 @@ function adviceOf(
   if (syscall === 'write') return `cannot be unpacked into ${tmpdir()}: ${message}. Make room there.`
   // The text keeps the archive's place among the rotated files. Later archives get the same path, but not the same inode.
   const names = [path, `${path}.${ino}.txt`, join(dirname(path), `aside-${ino}-${basename(path)}`)]
-  const [archive, saved, aside] = names.map(quoted)
+  const [archive, saved, aside] = names.map(shellWord)
   const command = `${program} -dc < ${archive} > ${saved}; touch -r ${archive} ${saved}; mv ${archive} ${aside}`
   return syscall?.startsWith('spawn')
     ? `the task cannot run ${program} to unpack it: ${message}. Install ${program} for the worker. Or, where it is installed, type: ${command}`
     : `cannot be unpacked: ${message.replace(/[.;]$/, '')}. Put a sound copy in its place. If there is none, the task can go on with the lines before the damage. For that, type: ${command}`
-}
-
-export function quoted(path: string): string {
-  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
 }

@@ -4,10 +4,10 @@ import { type FileHandle, open, stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 
+import { shellWord } from '../../../common/runtime/words.ts'
 import type { Flat } from '../../plugin/data.ts'
 import type { TaskContext } from '../../plugin/plugins.ts'
 import type { Settings } from '../../plugin/settings.ts'
-import { quoted } from './archives.ts'
 import { EDGE_BYTES, fits, read } from './fingerprint.ts'
 import { encodingOf, type Line, LineSplitter, unitsOf, widthOf } from './line-splitter.ts'
 import { hasLater, type Opened, openNext, openOwn, type Version } from './rotated-files.ts'
@@ -158,7 +158,7 @@ export class FollowedFile {
   #reportGone(position: number): void {
     this.#context.reportLoss(
       'replaced',
-      `${this.#file} was cut or replaced, and no rotated file beside it has the old lines. The task reads it from its beginning. Any lines of the old file after byte ${position} are not in Kafka, and files that were rotated after it may be missing too. Append such files whole. For the old file, type: tail -c +${position + 1} OLD_FILE >> ${quoted(this.#file)}`,
+      `${this.#file} was cut or replaced, and no rotated file beside it has the old lines. The task reads it from its beginning. Any lines of the old file after byte ${position} are not in Kafka, and files that were rotated after it may be missing too. Append such files whole. For the old file, type: tail -c +${position + 1} OLD_FILE >> ${shellWord(this.#file)}`,
     )
   }
 
@@ -180,7 +180,7 @@ export class FollowedFile {
     if (next.gap !== undefined)
       this.#context.reportLoss(
         'gap',
-        `Rotated files from before ${next.gap} seem to be gone. If the task had not reached them, their lines are not in Kafka. For each such file that you still have, type: cat OLD_FILE >> ${quoted(this.#file)}`,
+        `Rotated files from before ${next.gap} seem to be gone. If the task had not reached them, their lines are not in Kafka. For each such file that you still have, type: cat OLD_FILE >> ${shellWord(this.#file)}`,
       )
     this.#splitter = undefined
     this.#recent = Buffer.alloc(0)

@@ -1,4 +1,5 @@
 /** Drift is a change of a table that no event shows. This decides whether the task repairs it, warns of it, or fails. */
+import { shellWord } from '../../../common/runtime/words.ts'
 import { CaptureError, compactionAdvice } from './advice.ts'
 import { topicOf } from './names.ts'
 import { type Context, isInSnapshots, ON_DRIFT } from './settings.ts'
@@ -160,7 +161,7 @@ export class Drift {
 
   /** Like the next two, it ends a sentence. */
   confirmAdvice(tables: readonly string[]): string {
-    return `${this.#call('confirm', tables)} to confirm that (with cluster.yaml: npm run provision -- connector confirm ${word(this.#context.connector)} --table ${tables.map(word).join(' ')}). It deletes nothing.`
+    return `${this.#call('confirm', tables)} to confirm that (with cluster.yaml: npm run provision -- connector confirm ${shellWord(this.#context.connector)} --table ${tables.map(shellWord).join(' ')}). It deletes nothing.`
   }
 
   rebuildAdvice(tables: readonly string[]): string {
@@ -178,7 +179,7 @@ export class Drift {
 
   /** How to ask for a snapshot. */
   command(tables: readonly string[], areEmptied = false): string {
-    return `${this.#call('snapshot', tables)}${areEmptied ? '&emptied=true' : ''} (with cluster.yaml: npm run provision -- connector snapshot ${word(this.#context.connector)} --table ${tables.map(word).join(' ')}${areEmptied ? ' --emptied' : ''}).`
+    return `${this.#call('snapshot', tables)}${areEmptied ? '&emptied=true' : ''} (with cluster.yaml: npm run provision -- connector snapshot ${shellWord(this.#context.connector)} --table ${tables.map(shellWord).join(' ')}${areEmptied ? ' --emptied' : ''}).`
   }
 
   #call(action: string, tables: readonly string[]): string {
@@ -190,5 +191,3 @@ export class Drift {
 const reasonsOf = (...texts: (string | null)[]): string[] => [
   ...new Set(texts.flatMap((text) => text?.split(AND) ?? [])),
 ]
-
-const word = (text: string): string => (/^[\w.-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`)
