@@ -1,4 +1,6 @@
 /** What a process remembers of the keys on one side of a join. */
+import { CASELESS_KEY } from '../common/change-headers.ts'
+import type { LastRecord } from './topology/plan.ts'
 
 const MAX_KEYS = 1000
 
@@ -28,7 +30,7 @@ export function withoutPadding(text: string): string {
   return text.slice(0, end)
 }
 
-/** Keys with the same outline differ at most in trailing spaces, and in how they write their numbers. */
+/** Keys with the same outline differ at most in case, in trailing spaces, and in how they write their numbers. */
 function outlineOf(key: unknown): string {
   return columnsOfKey(key)
     .map(([column, value]) => {
@@ -37,12 +39,24 @@ function outlineOf(key: unknown): string {
     })
     .sort()
     .join('\0')
+    .toLowerCase()
 }
 
 export class KeySample {
   /** Undefined for a column that has had different widths. */
   readonly #widths = new Map<string, number | undefined>()
   readonly #byOutline = new Map<string, unknown>()
+  readonly #caseless = new Set<string>()
+
+  ignoresCase(column: string): boolean {
+    return column === '' ? this.#caseless.size > 0 : this.#caseless.has(column)
+  }
+
+  /** Notes what an event of the table says of its key. Events of release 0.6 say nothing. */
+  readHeaders(headers: LastRecord['headers']): void {
+    const header = headers.find(({ key }) => key === CASELESS_KEY)
+    if (header) for (const column of JSON.parse(String(header.value)) as string[]) this.#caseless.add(column)
+  }
 
   /** The width of a column whose values have all had the same, as those of a `char(n)` do. */
   widthOf(column: string): number | undefined {

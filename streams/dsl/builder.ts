@@ -109,7 +109,10 @@ export class StreamsBuilder {
       recall: keys[0]?.isImplicit ? recallKeys(keys[0]) : undefined,
       ...(events && {
         value: events.value,
-        preview: (last) => newest.set(last[0]!.topic, { last, ...events.newestColumnsOf(last[0]!) }),
+        preview(last) {
+          events.keyNumbers.sample.readHeaders(last[0]!.headers)
+          newest.set(last[0]!.topic, { last, ...events.newestColumnsOf(last[0]!) })
+        },
       }),
     })
     if (!events) return flow

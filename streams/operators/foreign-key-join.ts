@@ -342,7 +342,7 @@ function announcing(own: Side, foreign: Side, store: Layout): Operator {
     return (record) => {
       checkStored()
       compareKeys(context, own, foreign, foreign, record.key)
-      if ((record.value as Change).value !== null) foreign.nearMisses?.rowArrived(context, record.key)
+      if ((record.value as Change).value !== null) foreign.nearMisses?.rowArrived(context, record)
       headers = record.headers
       announce(
         store.keys.pack(record.key),

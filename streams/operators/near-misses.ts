@@ -1,6 +1,7 @@
 /**
  * Stops a join whose foreign key finds no row, although the captured table has a key that the database takes as equal. No schema says
- * that a text is a `char(n)`, so the join cannot convert it. Only a pair of such keys shows that something is wrong.
+ * that a text is a `char(n)`, and a `citext` may have any case, so the join cannot convert them. Only a pair of such keys shows that
+ * something is wrong.
  */
 import { isDeepStrictEqual } from 'node:util'
 
@@ -8,7 +9,7 @@ import type { KeyNumbers } from '../key-numbers.ts'
 import { columnsOfKey, KeySample, widthOf, withColumns, withoutPadding } from '../key-sample.ts'
 import { refillAdvice } from '../reset-advice.ts'
 import { shown } from '../serdes.ts'
-import type { NodeContext } from '../topology/plan.ts'
+import type { NodeContext, StreamRecord } from '../topology/plan.ts'
 
 /** All tasks of a process share it, because the two keys of a pair usually have different partitions. */
 export class NearMisses {
@@ -27,15 +28,17 @@ export class NearMisses {
     const { sample } = this.#table
     this.foreignKeys.add(foreignKey)
     this.#compare(context, foreignKey, sample.like(foreignKey))
-    const padded = withColumns(foreignKey, (value, column) => {
+    const usual = withColumns(foreignKey, (value, column) => {
       if (typeof value !== 'string') return value
+      if (sample.ignoresCase(column)) return value.toLowerCase()
       const text = withoutPadding(value)
       return text + ' '.repeat(Math.max(0, (sample.widthOf(column) ?? 0) - widthOf(text)))
     })
-    if (padded !== foreignKey && has(padded)) this.#compare(context, foreignKey, padded)
+    if (usual !== foreignKey && has(usual)) this.#compare(context, foreignKey, usual)
   }
 
-  rowArrived(context: NodeContext, key: unknown): void {
+  rowArrived(context: NodeContext, { key, headers }: StreamRecord): void {
+    this.#table.sample.readHeaders(headers)
     this.#table.sample.add(key)
     this.#compare(context, this.foreignKeys.like(key), key)
   }
@@ -58,10 +61,17 @@ export class NearMisses {
     if (this.#table.hasSeveralForms(column))
       return `The table's keys have several types or scales. Give a numeric key column a scale. ${refillAdvice()}`
     if (typeof wanted !== 'string' || typeof present !== 'string') return undefined
+    if (this.#table.sample.ignoresCase(column))
+      return wanted.toLowerCase() === present.toLowerCase() ? caseFixOf(column, present) : undefined
     if (withoutPadding(wanted) !== withoutPadding(present)) return undefined
     const padded = wanted.length > present.length ? this.foreignKeys : this.#table.sample
     if (padded.widthOf(column) === undefined) return undefined
     const padding = present.endsWith(' ') ? `.padEnd(${widthOf(present)})` : ''
     return `Let the function by return ${column || 'the text'} with .trimEnd()${padding}, because a char(n) is padded with spaces.`
   }
+}
+
+function caseFixOf(column: string, present: string): string {
+  const update = "First write the table's keys in lower case, with UPDATE TABLE SET KEY = lower(KEY). "
+  return `${present === present.toLowerCase() ? '' : update}Let the function by return ${column || 'the text'} with .toLowerCase(), because a citext ignores case.`
 }

@@ -1,7 +1,7 @@
 /** Builds Debezium's records. */
 import { randomUUID } from 'node:crypto'
 
-import { OLDER_VALUES, REPEATED, SHARED_KEY } from '../../../common/change-headers.ts'
+import { CASELESS_KEY, OLDER_VALUES, REPEATED, SHARED_KEY } from '../../../common/change-headers.ts'
 import type { Fields, Header, Schema, SourceRecord } from '../../plugin/data.ts'
 import { fullName, type TableName, topicOf } from './names.ts'
 import type { LogicalMessage, Row } from './pgoutput.ts'
@@ -81,6 +81,7 @@ export class Events {
   ): SourceRecord {
     const nowMs = Date.now()
     if (table.olderValues) own.push(textHeader(OLDER_VALUES, table.olderValues))
+    if (table.caselessKey) own.push(textHeader(CASELESS_KEY, table.caselessKey))
     return {
       topic: table.topic,
       key,

@@ -25,6 +25,8 @@ export class Table {
   readonly usedColumns: readonly (string | undefined)[]
   /** The value of the header OLDER_VALUES. */
   readonly olderValues: string | undefined
+  /** The value of the header CASELESS_KEY. */
+  readonly caselessKey: string | undefined
   readonly #description: Description
   readonly #context: Context
   readonly #keys: readonly ColumnField[]
@@ -67,6 +69,8 @@ export class Table {
       .filter((field) => isInValue(field.column) && !escapesMask(field, this, rules, context))
       .map((field) => withRules(field, this, rules, context))
     this.olderValues = pastHeaderOf(description, this.#values, settings)
+    const caseless = this.#keys.filter(({ column }) => column.type.name === 'citext').map(({ name }) => name)
+    this.caselessKey = caseless.length > 0 ? JSON.stringify(caseless) : undefined
     this.#required = [...fields, ...this.#keys].filter(({ column }) => column.isRequired)
 
     const prefix = this.topic
