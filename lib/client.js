@@ -1990,6 +1990,22 @@ var init_encoding_lite = __esm({
   }
 });
 
+// common/runtime/words.ts
+function listed(names, shown2 = 10) {
+  return [names.slice(0, shown2).join(", "), ...restOf(names, shown2)].join(" ");
+}
+function restOf({ length }, shown2) {
+  return length > shown2 ? [`and ${length - shown2} more`] : [];
+}
+function shellWord(text) {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}
+var init_words = __esm({
+  "common/runtime/words.ts"() {
+    "use strict";
+  }
+});
+
 // common/runtime/text-file.ts
 function readText(file, valuesOf) {
   return decodeText((0, import_node_fs.readFileSync)(file), file, valuesOf);
@@ -2026,7 +2042,7 @@ function unmarkedUtf16(bytes) {
 function fixOf(source, encoding, title) {
   if (encoding === void 0 || process.platform === "win32" || !isFile(source)) return "Save it as UTF-8.";
   return `Save it as UTF-8. If it is in ${title}, type:
-  f='${source.replaceAll("'", String.raw`'\''`)}'; cp -p "$f" "$f.utf8" && iconv -f ${encoding} -t UTF-8 "$f" > "$f.utf8" && mv "$f.utf8" "$f"`;
+  f=${shellWord(source)}; cp -p "$f" "$f.utf8" && iconv -f ${encoding} -t UTF-8 "$f" > "$f.utf8" && mv "$f.utf8" "$f"`;
 }
 function isFile(source) {
   return (0, import_node_fs.statSync)(source, { throwIfNoEntry: false })?.isFile() ?? false;
@@ -2038,6 +2054,7 @@ var init_text_file = __esm({
     import_node_fs = __toESM(require_node_fs(), 1);
     import_node_util2 = __toESM(require_node_util(), 1);
     init_encoding_lite();
+    init_words();
     EncodingError = class extends Error {
       name = "EncodingError";
     };
@@ -3012,19 +3029,6 @@ var init_fresh_token = __esm({
     RENEW_AFTER = 0.7;
     PATIENCE_MS = 1e3;
     RETRY_MS = 2e3;
-  }
-});
-
-// common/runtime/words.ts
-function listed(names, shown2 = 10) {
-  return [names.slice(0, shown2).join(", "), ...restOf(names, shown2)].join(" ");
-}
-function restOf({ length }, shown2) {
-  return length > shown2 ? [`and ${length - shown2} more`] : [];
-}
-var init_words = __esm({
-  "common/runtime/words.ts"() {
-    "use strict";
   }
 });
 

@@ -5790,6 +5790,9 @@ function listed(names2, shown2 = 10) {
 function restOf({ length }, shown2) {
   return length > shown2 ? [`and ${length - shown2} more`] : [];
 }
+function shellWord(text) {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}
 var init_words = __esm({
   "common/runtime/words.ts"() {
     "use strict";
@@ -7868,7 +7871,7 @@ function unmarkedUtf16(bytes) {
 function fixOf(source, encoding, title) {
   if (encoding === void 0 || process.platform === "win32" || !isFile(source)) return "Save it as UTF-8.";
   return `Save it as UTF-8. If it is in ${title}, type:
-  f='${source.replaceAll("'", String.raw`'\''`)}'; cp -p "$f" "$f.utf8" && iconv -f ${encoding} -t UTF-8 "$f" > "$f.utf8" && mv "$f.utf8" "$f"`;
+  f=${shellWord(source)}; cp -p "$f" "$f.utf8" && iconv -f ${encoding} -t UTF-8 "$f" > "$f.utf8" && mv "$f.utf8" "$f"`;
 }
 function isFile(source) {
   return (0, import_node_fs.statSync)(source, { throwIfNoEntry: false })?.isFile() ?? false;
@@ -7880,6 +7883,7 @@ var init_text_file = __esm({
     import_node_fs = __toESM(require_node_fs(), 1);
     import_node_util3 = __toESM(require_node_util(), 1);
     init_encoding_lite();
+    init_words();
     EncodingError = class extends Error {
       name = "EncodingError";
     };

@@ -576,6 +576,19 @@ function formatOf(serde) {
   return Object.entries({ text, long, int, double }).find(([, one]) => one === serde)?.[0] ?? "unknown";
 }
 
+// common/change-headers.ts
+var REPEATED = "__brokerkit.repeated";
+var OLDER_VALUES = "__brokerkit.older.values";
+var SHARED_KEY = "__brokerkit.shared.key";
+var CASELESS_KEY = "__brokerkit.caseless.key";
+var TRUNCATED = "__brokerkit.truncated";
+var TRUNCATION = "__brokerkit.truncation";
+var SUPERSEDED = "__brokerkit.superseded";
+function truncationOf(headers, name = TRUNCATION) {
+  const header = headers.find(({ key }) => key === name);
+  return header && String(header.value);
+}
+
 // streams/key-sample.ts
 var MAX_KEYS = 1e3;
 function columnsOfKey(key) {
@@ -601,12 +614,21 @@ function outlineOf(key) {
   return columnsOfKey(key).map(([column, value]) => {
     const text2 = typeof value === "object" ? "" : withoutPadding(`${value}`);
     return `${column}\0${/^-?\d+\.\d+$/.test(text2) ? text2.replace(/\.0+$|(?<=[1-9])0+$/, "") : text2}`;
-  }).sort().join("\0");
+  }).sort().join("\0").toLowerCase();
 }
 var KeySample = class {
   /** Undefined for a column that has had different widths. */
   #widths = /* @__PURE__ */ new Map();
   #byOutline = /* @__PURE__ */ new Map();
+  #caseless = /* @__PURE__ */ new Set();
+  ignoresCase(column) {
+    return column === "" ? this.#caseless.size > 0 : this.#caseless.has(column);
+  }
+  /** Notes what an event of the table says of its key. Events of release 0.6 say nothing. */
+  readHeaders(headers) {
+    const header = headers.find(({ key }) => key === CASELESS_KEY);
+    if (header) for (const column of JSON.parse(String(header.value))) this.#caseless.add(column);
+  }
   /** The width of a column whose values have all had the same, as those of a `char(n)` do. */
   widthOf(column) {
     return this.#widths.get(column);
@@ -680,18 +702,6 @@ function inForm(value, form) {
   return String(Number(shortest)) === shortest ? Number(shortest) : value;
 }
 var keyNumbersAt = /* @__PURE__ */ new WeakMap();
-
-// common/change-headers.ts
-var REPEATED = "__brokerkit.repeated";
-var OLDER_VALUES = "__brokerkit.older.values";
-var SHARED_KEY = "__brokerkit.shared.key";
-var TRUNCATED = "__brokerkit.truncated";
-var TRUNCATION = "__brokerkit.truncation";
-var SUPERSEDED = "__brokerkit.superseded";
-function truncationOf(headers, name = TRUNCATION) {
-  const header = headers.find(({ key }) => key === name);
-  return header && String(header.value);
-}
 
 // streams/change-events.ts
 var import_node_buffer3 = __toESM(require_node_buffer(), 1);
@@ -3417,14 +3427,16 @@ var NearMisses = class {
     const { sample } = this.#table;
     this.foreignKeys.add(foreignKey);
     this.#compare(context, foreignKey, sample.like(foreignKey));
-    const padded = withColumns(foreignKey, (value, column) => {
+    const usual = withColumns(foreignKey, (value, column) => {
       if (typeof value !== "string") return value;
+      if (sample.ignoresCase(column)) return value.toLowerCase();
       const text2 = withoutPadding(value);
       return text2 + " ".repeat(Math.max(0, (sample.widthOf(column) ?? 0) - widthOf(text2)));
     });
-    if (padded !== foreignKey && has2(padded)) this.#compare(context, foreignKey, padded);
+    if (usual !== foreignKey && has2(usual)) this.#compare(context, foreignKey, usual);
   }
-  rowArrived(context, key) {
+  rowArrived(context, { key, headers }) {
+    this.#table.sample.readHeaders(headers);
     this.#table.sample.add(key);
     this.#compare(context, this.foreignKeys.like(key), key);
   }
@@ -3443,6 +3455,8 @@ var NearMisses = class {
     if (this.#table.hasSeveralForms(column))
       return `The table's keys have several types or scales. Give a numeric key column a scale. ${refillAdvice()}`;
     if (typeof wanted !== "string" || typeof present !== "string") return void 0;
+    if (this.#table.sample.ignoresCase(column))
+      return wanted.toLowerCase() === present.toLowerCase() ? caseFixOf(column, present) : void 0;
     if (withoutPadding(wanted) !== withoutPadding(present)) return void 0;
     const padded = wanted.length > present.length ? this.foreignKeys : this.#table.sample;
     if (padded.widthOf(column) === void 0) return void 0;
@@ -3450,6 +3464,10 @@ var NearMisses = class {
     return `Let the function by return ${column || "the text"} with .trimEnd()${padding}, because a char(n) is padded with spaces.`;
   }
 };
+function caseFixOf(column, present) {
+  const update = "First write the table's keys in lower case, with UPDATE TABLE SET KEY = lower(KEY). ";
+  return `${present === present.toLowerCase() ? "" : update}Let the function by return ${column || "the text"} with .toLowerCase(), because a citext ignores case.`;
+}
 
 // streams/operators/subscriptions.ts
 var import_node_buffer5 = __toESM(require_node_buffer(), 1);
@@ -3756,7 +3774,7 @@ function announcing(own, foreign, store) {
     return (record) => {
       checkStored();
       compareKeys(context, own, foreign, foreign, record.key);
-      if (record.value.value !== null) foreign.nearMisses?.rowArrived(context, record.key);
+      if (record.value.value !== null) foreign.nearMisses?.rowArrived(context, record);
       headers = record.headers;
       announce(
         store.keys.pack(record.key),
@@ -4456,7 +4474,10 @@ var StreamsBuilder = class {
       recall: keys[0]?.isImplicit ? recallKeys(keys[0]) : void 0,
       ...events && {
         value: events.value,
-        preview: (last) => newest.set(last[0].topic, { last, ...events.newestColumnsOf(last[0]) })
+        preview(last) {
+          events.keyNumbers.sample.readHeaders(last[0].headers);
+          newest.set(last[0].topic, { last, ...events.newestColumnsOf(last[0]) });
+        }
       }
     });
     if (!events) return flow;

@@ -44,7 +44,7 @@ await describeWith(postgres, 'a join by foreign key', (programs) => {
     scene.keep({ stop: () => streams.close().catch(() => undefined) })
     const has = (first: string) =>
       waitUntil(() => buyers.get(1) === first && buyers.get(2) === 'bob', `order 1 is of ${first}`, 60_000)
-    return { ended: streams.run(), has }
+    return { ended: streams.run(), has, buyers }
   }
 
   test.each([
@@ -74,9 +74,10 @@ await describeWith(postgres, 'a join by foreign key', (programs) => {
 
   test('goes on where case matters', async () => {
     await capture('plain', 'text', 'alice', 'Alice')
-    const { ended, has } = await join('plain', 'first')
+    const { ended, has, buyers } = await join('plain', 'first')
     await Promise.race([ended, has('nobody')])
     await server.query("INSERT INTO plain.users VALUES ('Alice')")
     await Promise.race([ended, has('Alice')])
+    expect(Object.fromEntries(buyers)).toEqual({ 1: 'Alice', 2: 'bob' })
   }, 120_000)
 })

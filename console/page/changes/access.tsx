@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 
-import { shellWord } from '../../../diagnosis/words.ts'
+import { shellWord } from '../../../common/runtime/words.ts'
 import {
   type Access,
   addUser,

@@ -1,7 +1,7 @@
 /** The settings of brokers and topics: what differs from the default, between brokers, and between two topics. */
 import { useState } from 'preact/hooks'
 
-import { shellWord } from '../../../diagnosis/words.ts'
+import { shellWord } from '../../../common/runtime/words.ts'
 import {
   getBrokerSettings,
   getTopicSettings,

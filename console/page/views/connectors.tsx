@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 
+import { shellWord } from '../../../common/runtime/words.ts'
 import {
   type ConnectorStatus,
   nodesText,
@@ -9,7 +10,6 @@ import {
   warningsOf,
   worstOf,
 } from '../../../diagnosis/connect-problems.ts'
-import { shellWord } from '../../../diagnosis/words.ts'
 import { type Connectors as Listed, getConnectors, steerConnector } from '../../api/connectors.ts'
 import {
   AclsOf,

@@ -1,5 +1,5 @@
 /** What a new cluster shows in place of its topics and groups. */
-import { shellWord } from '../../../diagnosis/words.ts'
+import { shellWord } from '../../../common/runtime/words.ts'
 import { CreateTopicButton } from '../changes/index.tsx'
 import { Command, Empty, overview, seesAll, session, topics } from '../kit/index.ts'
 import { isInternal } from './common.tsx'

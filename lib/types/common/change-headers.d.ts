@@ -10,6 +10,8 @@ export declare const INEXACT = "__brokerkit.inexact";
 export declare const OLDER_VALUES = "__brokerkit.older.values";
 /** The row is from a snapshot, and other rows may have its key. */
 export declare const SHARED_KEY = "__brokerkit.shared.key";
+/** A JSON array of the key's fields in which the database ignores case. */
+export declare const CASELESS_KEY = "__brokerkit.caseless.key";
 /** The table was truncated before this event, and no user has dealt with that. The value is a number that grows with each truncation. */
 export declare const TRUNCATED = "__brokerkit.truncated";
 /** Like TRUNCATED, for sinks that keep a copy. They cannot rely on TRUNCATION: a table without a key has no such tombstone, and a transform may drop it. */

@@ -1,4 +1,4 @@
-/** What a process remembers of the keys on one side of a join. */
+import type { LastRecord } from './topology/plan.js';
 /** A key of one column has the name ''. */
 export declare function columnsOfKey(key: unknown): [column: string, value: unknown][];
 /** Returns the same object if nothing changes. */
@@ -8,6 +8,9 @@ export declare function widthOf(text: string): number;
 export declare function withoutPadding(text: string): string;
 export declare class KeySample {
     #private;
+    ignoresCase(column: string): boolean;
+    /** Notes what an event of the table says of its key. Events of release 0.6 say nothing. */
+    readHeaders(headers: LastRecord['headers']): void;
     /** The width of a column whose values have all had the same, as those of a `char(n)` do. */
     widthOf(column: string): number | undefined;
     measure(key: unknown): void;
