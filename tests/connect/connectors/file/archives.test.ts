@@ -36,7 +36,7 @@ test('an archive that does not fit into the temporary folder stops the task unti
 })
 
 await describeWith(both(xz, both(bzip2, zstd)), 'the unread lines of a packed file', () => {
-  test.each(['xz', 'bzip2'])('arrive if it is compressed with %s', async (program) => {
+  test.each(['xz', 'lzma', 'bzip2'])('arrive if it is compressed with %s', async (program) => {
     const { file, first } = await rotated(packWith(program))
     for (const { next, context } of [follow(file, first.positions), first])
       expect([await next(2), [...context.flags]]).toEqual([['unread', 'new'], []])
