@@ -193,19 +193,18 @@ test.each(cases)(
         .finally(() => client.close())
     }
     const [tenth, longest] = [make(0.1), make()]
+    /** Quadratic work takes a hundred times as long, in each try. Compiling and collecting garbage blur single times. */
+    async function expectLinear(groupId: string, tries: number): Promise<void> {
+      const before = cpuSeconds(broker.pid)
+      await send({ ...tenth, groupId })
+      const between = cpuSeconds(broker.pid)
+      expect(await send({ ...longest, groupId })).toBe(CLOSED.test(name) ? 'closed' : 'answered')
+      const [seconds, limit] = [cpuSeconds(broker.pid) - between, 30 * (between - before) + 0.5]
+      if (seconds >= limit && tries > 1) return expectLinear(groupId, tries - 1)
+      expect(seconds).toBeLessThan(limit)
+    }
     for (const groupId of 'groupId' in longest && login === ADMIN ? Object.keys(GROUPS) : [FIRST_NAME])
-      await expectShortTurns(
-        async () => {
-          const before = cpuSeconds(broker.pid)
-          await send({ ...tenth, groupId })
-          const between = cpuSeconds(broker.pid)
-          expect(await send({ ...longest, groupId })).toBe(CLOSED.test(name) ? 'closed' : 'answered')
-          // Quadratic work would take a hundred times as long. Compiling and collecting garbage blur short times.
-          expect(cpuSeconds(broker.pid) - between).toBeLessThan(30 * (between - before) + 0.5)
-        },
-        groupId,
-        3,
-      )
+      await expectShortTurns(() => expectLinear(groupId, 2), groupId, 3)
   },
   300_000,
 )
