@@ -40,10 +40,10 @@ function comparable(name: string, { status, body }: Answer): Answer {
 
 test("the answers and the three topics are those of Kafka's worker", async () => {
   const { rest, output } = await scene.worker('distributed', { 'exactly.once.source.support': 'disabled' })
-  // Java's connector ignores the checksum in the offset of a file.
+  // Java's connector ignores the checksum and the time in the offset of a file.
   const ours = JSON.parse(
     JSON.stringify(await makeCalls(rest, scene.bootstrap, scene.folder)),
-    (key, value: unknown) => (key === 'start' ? undefined : value),
+    (key, value: unknown) => (key === 'start' || key === 'modified' ? undefined : value),
   ) as Recording
   const expected = Object.entries(kafka.calls).map(([name, answer]) => {
     const words = OUR_WORDS[/\((.*)\)/.exec(name)?.[1] ?? '']
