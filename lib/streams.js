@@ -621,13 +621,16 @@ var KeySample = class {
   #widths = /* @__PURE__ */ new Map();
   #byOutline = /* @__PURE__ */ new Map();
   #caseless = /* @__PURE__ */ new Set();
+  #lastHeader = "[]";
   ignoresCase(column) {
     return column === "" ? this.#caseless.size > 0 : this.#caseless.has(column);
   }
   /** Notes what an event of the table says of its key. Events of release 0.6 say nothing. */
   readHeaders(headers) {
-    const header = headers.find(({ key }) => key === CASELESS_KEY);
-    if (header) for (const column of JSON.parse(String(header.value))) this.#caseless.add(column);
+    const header = headers.find(({ key }) => key === CASELESS_KEY)?.value?.toString();
+    if (header === void 0 || header === this.#lastHeader) return;
+    this.#lastHeader = header;
+    for (const column of JSON.parse(header)) this.#caseless.add(column);
   }
   /** The width of a column whose values have all had the same, as those of a `char(n)` do. */
   widthOf(column) {

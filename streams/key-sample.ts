@@ -47,6 +47,7 @@ export class KeySample {
   readonly #widths = new Map<string, number | undefined>()
   readonly #byOutline = new Map<string, unknown>()
   readonly #caseless = new Set<string>()
+  #lastHeader = '[]'
 
   ignoresCase(column: string): boolean {
     return column === '' ? this.#caseless.size > 0 : this.#caseless.has(column)
@@ -54,8 +55,10 @@ export class KeySample {
 
   /** Notes what an event of the table says of its key. Events of release 0.6 say nothing. */
   readHeaders(headers: LastRecord['headers']): void {
-    const header = headers.find(({ key }) => key === CASELESS_KEY)
-    if (header) for (const column of JSON.parse(String(header.value)) as string[]) this.#caseless.add(column)
+    const header = headers.find(({ key }) => key === CASELESS_KEY)?.value?.toString()
+    if (header === undefined || header === this.#lastHeader) return
+    this.#lastHeader = header
+    for (const column of JSON.parse(header) as string[]) this.#caseless.add(column)
   }
 
   /** The width of a column whose values have all had the same, as those of a `char(n)` do. */
