@@ -1,7 +1,7 @@
 import { EMPTY_IMAGE } from '../../../broker/metadata/image-fold.ts'
-import { systemClock } from '../../../common/runtime/clock.ts'
 import type { ImageDelta, MetadataImage, PartitionImage, TopicImage } from '../../../broker/metadata/image.ts'
 import { ChangedPartitions } from '../../../broker/replication/changed-partitions.ts'
+import { ManualClock } from '../../support/manual-clock.ts'
 
 const COUNT = 1200
 
@@ -40,7 +40,7 @@ beforeEach(() => {
   changed = new ChangedPartitions({
     image: () => image,
     changed: (_topic, index) => told.push(index),
-    clock: systemClock,
+    clock: new ManualClock(),
   })
 })
 
