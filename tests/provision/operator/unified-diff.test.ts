@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 
 import { unifiedDiff } from '../../../provision/operator/unified-diff.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
@@ -45,8 +45,8 @@ test('patch turns the old text into the new one with the diff', () => {
     if (before === after) return hunks.length === 0
     writeFileSync(file, before)
     const input = `--- ${file}\n+++ ${file}\n${hunks.join('\n')}\n`
-    const patched = execFileSync('patch', ['--silent', '--output=-', file], { input, encoding: 'utf8' })
-    return patched === after
+    execFileSync('patch', ['--silent', file], { input })
+    return readFileSync(file, 'utf8') === after
   })
   expect(() => fc.assert(property, { numRuns: 60 })).not.toThrow()
 })
