@@ -47,12 +47,15 @@ export function openHistory(soakSeed?: number): (result: Result) => void {
   const soak = soakSeed === undefined ? '' : `\tsoak ${soakSeed}`
   return ({ suite, failures, skipped, cpu, seconds }) => {
     // Once somebody has edited the checkout, results belong to no commit.
-    isEdited ||= changedFiles(commit).length > 0
+    if (isEdited) return
+    const [changed] = changedFiles(commit)
+    isEdited = changed !== undefined
+    if (isEdited)
+      return console.error(`${changed} has changed, so the further results of this run do not count.`)
     const outcome = failures.length + skipped.length === 0 ? 'passed' : 'failed'
-    if (!isEdited)
-      appendFileSync(
-        FILE,
-        `${shortName(suite)}\t${outcome}\t${commit}\t${Math.round(seconds)} s\t${Math.round(cpu)} CPU s${soak}\n`,
-      )
+    appendFileSync(
+      FILE,
+      `${shortName(suite)}\t${outcome}\t${commit}\t${Math.round(seconds)} s\t${Math.round(cpu)} CPU s${soak}\n`,
+    )
   }
 }

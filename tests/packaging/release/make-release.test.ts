@@ -93,6 +93,15 @@ test('a soak runs a suite once for each seed, in its long form', async () => {
   expect(await soak(8)).toContain('1 of 1 suites are left')
 })
 
+test('a run names the file that a suite has left in the checkout, and does not count that suite', async () => {
+  await commit({ 'tests/untidy.test.ts': suite("(await import('node:fs')).writeFileSync('left.txt', '')") })
+  const run = execa({ cwd: project, reject: false })`${process.execPath} tests/run.ts --resume tests/untidy`
+  expect(await run).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('left.txt has changed') })
+  expect(read('.release/suites.tsv')).not.toContain('untidy')
+  rmSync(path.join(project, 'left.txt'))
+  await git('revert', '--no-edit', 'HEAD')
+})
+
 test("a failed suite of the slow lane stops the release, which does not repeat the soak's passes", async () => {
   expect(await release()).toMatchObject({ ok: false, ran: ['chaos/chaos', 'docs', 'env', 'sum'] })
 })
