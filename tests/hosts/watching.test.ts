@@ -245,9 +245,9 @@ printf UUUUUUUU | dd of="$log" bs=1 seek=3000 conv=notrunc; done; systemctl star
   /** Faults that only soaks test. */
   const moreFaults: readonly Fault[] = [
     {
-      what: 'a damaged keystore',
+      what: 'a keystore without its private key',
       make: `sed -i /PRIVATE/d ${CERTIFICATE_FILES[BROKER_UNIT]}`,
-      kind: 'keystore-unreadable',
+      kind: 'certificate-missing',
     },
     {
       what: 'a blocked port between brokers',
