@@ -48,9 +48,9 @@ import { WireClient } from '../support/wire-client.ts'
 const newPath = tempFolder()
 /**
  * Findings that the test machine causes. All hosts share a disk, which may be slow, and a clock. etcd takes a slow response for a
- * different clock.
+ * different clock. The kept cluster may have been off for hours.
  */
-const OF_MACHINE = new Set(['quorum-slow', 'clock-apart'])
+const OF_MACHINE = new Set(['quorum-slow', 'clock-apart', 'clock-jumped'])
 /** A problem that `status` also reports after the repair. */
 const RESTARTED = /^systemd has restarted /
 const PROPERTIES = CONFIG_FILES[BROKER_UNIT]
