@@ -53,7 +53,13 @@ export async function expectEachRecordOnce(release: Release): Promise<void> {
   const after = chain.start(ours.bootstrap.join(), 2)
   await chain.until(() => chain.sent.length > sentThere + 200, 'the producer writes here')
   await after.producer.end('SIGTERM')
-  await chain.until(() => new Set(chain.read).size >= chain.sent.length, 'the consumer has all records')
+  // On a slow machine, the copier's backlog has grown all the time.
+  const count = (): number => new Set(chain.read).size
+  for (let had = count(); had < chain.sent.length; had = count())
+    await chain.until(
+      () => count() > had,
+      `the consumer has more than ${had} of ${chain.sent.length} records`,
+    )
   await chain.stopCopier()
   await after.consumer.end('SIGTERM')
   expect(chain.read.toSorted()).toEqual(chain.sent.toSorted())
