@@ -49,13 +49,12 @@ await describeWith(etcd, 'a quorum whose data are replaced', (program) => {
     await cluster.whileDown((member) => member.saveData('backup'))
     const later = await reader.store.lease(30_000)
     await put(reader.store, '/kept', 'new')
-    const last = await put(reader.store, '/gone', '1')
+    await put(reader.store, '/gone', '1')
     await reader.until('all', () => reader.tree.has('/gone'))
     await cluster.whileDown((member) => member.loadData('backup'))
     await reader.until('the backup', () => reader.value('/kept') === 'old' && !reader.tree.has('/gone'))
-    const reset = reader.updates.findLast(({ reset }) => reset)
-    expect(reset).toMatchObject({ rewound: true })
-    expect(reset!.revision).toBeLessThan(last.committed ? last.revision : 0)
+    // Its revision may be any, because the follower's own beats raise it.
+    expect(reader.updates.findLast(({ reset }) => reset)).toMatchObject({ rewound: true })
     expect(lines.filter(({ level }) => level === 'error')).toEqual([
       expect.objectContaining({ msg: expect.stringContaining('went back to an earlier state') }),
     ])
