@@ -11,9 +11,13 @@ import type { World } from './world.ts'
 const OF_ANY_RESTART = [
   /^(kafkajs|librdkafka): .*(connect|not the leader|coordinator|rebalancing)/i,
   /^report \d: .*(Nothing listens at|closed the connection|Restoring store|is restored after)/,
+  /^worker: This consumer has lost offset .*(its leader has changed|leads \S+, broker \d does not)$/,
   /^finding (quorum-slow|client-tls-fails) \(notice\)/,
   /^finding client-login-fails \(notice\): client "brokerkit-console" .* sent Metadata/,
 ]
+
+/** Under the last release, a follower may lack deleted records that wait for their upload. It counts the gap once it is upgraded and leads. */
+const GAP_IN_BUCKET = 'finding bucket-missed (notice)'
 
 interface Warning {
   /** Equal for warnings that differ only in details. */
@@ -28,6 +32,9 @@ export class Warnings {
   readonly #formerSources: string
   readonly #known = new Set<string>()
   #alerts = 0
+  #formerRelease: string | undefined
+  #wasFormerRelease = true
+  #inheritedGap: string | undefined
 
   constructor(formerKit: string) {
     const files = globSync('{broker,client,common,connect,console,mirror,schemas}/**/*.ts', {
@@ -43,8 +50,14 @@ export class Warnings {
     )
     const found = [...findings, ...this.takeEvents(world, programs), ...(await this.#loggedOnHosts(world))]
     addToTranscript(['The warnings:', ...new Set(found.map(({ line }) => line))].join('\n'))
+    await this.#checkGap(world, findings.find(({ kind }) => kind === GAP_IN_BUCKET)?.line)
     for (const { kind, line } of found) {
-      if (this.#known.has(kind) || OF_ANY_RESTART.some((pattern) => pattern.test(line))) continue
+      if (
+        kind === GAP_IN_BUCKET ||
+        this.#known.has(kind) ||
+        OF_ANY_RESTART.some((pattern) => pattern.test(line))
+      )
+        continue
       this.#known.add(kind)
       if (world.operator.kit !== this.#formerKit && !areExpected) this.unknown.push(line)
     }
@@ -61,6 +74,16 @@ export class Warnings {
         .map(({ labels, annotations }) => warning(`alert ${labels['alertname']}`, annotations['summary']!)),
       ...lines.map((line) => ({ kind: line.replaceAll(/\d+/g, 'N'), line })),
     ]
+  }
+
+  /** No gap may appear or grow while all brokers have today's release, not even in a power cut. */
+  async #checkGap({ trial }: World, gap: string | undefined): Promise<void> {
+    const release = await trial.onHost(trial.nodes[0]!, `readlink ${HOME}/current`)
+    this.#formerRelease ??= release
+    const isFormerRelease = release === this.#formerRelease
+    if (isFormerRelease || this.#wasFormerRelease) this.#inheritedGap = gap
+    else if (gap !== undefined && gap !== this.#inheritedGap) this.unknown.push(gap)
+    this.#wasFormerRelease = isFormerRelease
   }
 
   /** The services' warnings that the earlier release lacks. The message of a log line is a fixed text in the sources. */
