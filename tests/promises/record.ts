@@ -1,7 +1,8 @@
 /**
  * `node tests/promises/record.ts COMMIT [NAME]` runs a release in a temporary folder, and stores its samples in
- * tests/fixtures/releases/NAME. The default of NAME is the commit's short name. Record each published release once. Samples never
- * change. The release runs with today's node_modules. If it needs other packages, `--packages FOLDER` names its own node_modules.
+ * tests/fixtures/releases/NAME. NAME may be an absolute path, and its default is the commit's short name. Record each
+ * published release once. Samples never change. The release runs with today's node_modules. If it needs other packages,
+ * `--packages FOLDER` names its own node_modules.
  */
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
@@ -24,7 +25,7 @@ if (commit === undefined)
 const git = (...args: readonly string[]): Buffer =>
   execFileSync('git', ['-C', ROOT, ...args], { maxBuffer: 1024 ** 3 })
 const name = given ?? git('rev-parse', '--short=7', commit).toString().trim()
-const output = path.join(RELEASES, name)
+const output = path.resolve(RELEASES, name)
 if (existsSync(output)) throw new Error(`${output} is there: what a release has stored does not change`)
 
 const checkout = mkdtempSync(path.join(os.tmpdir(), 'brokerkit-recorded-'))
@@ -33,8 +34,8 @@ try {
   symlinkSync(path.resolve(values.packages), path.join(checkout, 'node_modules'))
   symlinkSync(path.join(ROOT, '.test-tools'), path.join(checkout, '.test-tools'))
   const samples = path.join(checkout, 'samples')
-  // The samples must not depend on this machine's cores or on its temporary folder.
-  const env = { ...process.env, BROKERKIT_CORES: '2', BROKERKIT_UI: 'off', TMPDIR: '/tmp' }
+  // The samples must not depend on this machine's cores or its temporary folder. They are a workstation's: in CI, the kit makes no keys.
+  const env = { ...process.env, BROKERKIT_CORES: '2', BROKERKIT_UI: 'off', CI: 'false', TMPDIR: '/tmp' }
   execFileSync(process.execPath, ['tests/promises/recorder.ts', samples], {
     cwd: checkout,
     env,
