@@ -20,7 +20,7 @@ import { type Result, ROOT, type Scenarios, Trial } from './behaviour/trial.ts'
 const TIMEOUT_MS = 300_000
 const newPath = tempFolder()
 const released = newPath('release')
-unpackFormerRelease(released)
+unpackFormerRelease(released, LAST_RELEASE)
 const server = useRegistry({ overrides: QUICK_GROUPS })
 const accepted = DIFFERENCES[LAST_RELEASE] ?? {}
 const [scenarios, slowScenarios] = [scenariosOf(released), testingScenarios(released)]

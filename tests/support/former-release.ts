@@ -1,5 +1,5 @@
 /**
- * The last release, to run beside the present one and to provision hosts. A clone may not have its commit. The
+ * Earlier releases, to run beside the present one and to provision hosts. A clone may not have its commit. The
  * repository therefore has the output of `git archive COMMIT` for the folders that the programs need, compressed with
  * Brotli. `npm run release` adds an archive for each new version.
  */
@@ -9,6 +9,7 @@ import path from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 
 import { compareVersions } from '../../common/runtime/version.ts'
+import { RELEASE_BEFORE } from '../../provision/release/versions.ts'
 
 const FIXTURES = path.resolve(import.meta.dirname, '../fixtures')
 
@@ -22,27 +23,31 @@ export const RELEASES: readonly string[] = readdirSync(path.join(FIXTURES, 'rele
   .flatMap((entry) => (entry.isDirectory() ? [entry.name] : []))
   .toSorted((a, b) => compareVersions(versionOfRelease(a), versionOfRelease(b)))
 
+/** The newest release. Its commands and manuals are today's promises. */
 export const LAST_RELEASE = RELEASES.at(-1)!
+
+/** The release that the tests upgrade from, and roll back to. A new release does not change it, so the tests pass on its tag too. */
+export const FORMER_RELEASE: string = RELEASE_BEFORE.version
 
 export function versionOfRelease(release: string): string {
   return COMMITS.includes(release) ? `0.${COMMITS.indexOf(release) + 1}.0` : release
 }
 
 /**
- * Creates `folder` and unpacks the last release into it. The release runs with the packages of this checkout, and
+ * Creates `folder` and unpacks the release into it. The release runs with the packages of this checkout, and
  * builds releases from them.
  */
-export function unpackFormerRelease(folder: string): void {
-  const archive = readFileSync(path.join(FIXTURES, `checkout-${LAST_RELEASE}.tar.br`))
+export function unpackFormerRelease(folder: string, release = FORMER_RELEASE): void {
+  const archive = readFileSync(path.join(FIXTURES, `checkout-${release}.tar.br`))
   mkdirSync(folder)
   execFileSync('tar', ['-x', '-C', folder], { input: brotliDecompressSync(archive) })
   symlinkSync(path.join(FIXTURES, '../../node_modules'), path.join(folder, 'node_modules'))
   copyFileSync(path.join(FIXTURES, '../../package-lock.json'), path.join(folder, 'package-lock.json'))
 }
 
-/** Unpacks the last release under the version 0.5.0, as a stand-in for one that is too old for a rolling upgrade. */
+/** Unpacks the former release under the version 0.5.0, as a stand-in for one that is too old for a rolling upgrade. */
 export function unpackTooOldRelease(folder: string): void {
   unpackFormerRelease(folder)
   const manifest = path.join(folder, 'package.json')
-  writeFileSync(manifest, readFileSync(manifest, 'utf8').replace(`"${LAST_RELEASE}"`, '"0.5.0"'))
+  writeFileSync(manifest, readFileSync(manifest, 'utf8').replace(`"${FORMER_RELEASE}"`, '"0.5.0"'))
 }

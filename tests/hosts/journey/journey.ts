@@ -12,7 +12,7 @@ import { ownVersion } from '../../../common/runtime/version.ts'
 import type { UpgradeNotes } from '../../../provision/apply/upgrade-notes.ts'
 import { HOME } from '../../../provision/commands/host-layout.ts'
 import { seaweedfs } from '../../setup/seaweedfs.ts'
-import { LAST_RELEASE, unpackFormerRelease } from '../../support/former-release.ts'
+import { FORMER_RELEASE, unpackFormerRelease } from '../../support/former-release.ts'
 import { Ledger, type Login } from '../../support/ledger.ts'
 import { expectTargetsUntouched, plantLinks } from '../../support/planted-links.ts'
 import { batchOfTexts } from '../../support/records.ts'
@@ -47,7 +47,7 @@ export async function describeJourney(
   more: readonly Feature[] = [],
   options: HostsOptions = {},
 ): Promise<void> {
-  const version = LAST_RELEASE
+  const version = FORMER_RELEASE
   const features = [...Object.values(FEATURES), ...more]
   const newPath = tempFolder()
   jest.setTimeout(1_800_000)

@@ -11,7 +11,7 @@ import { BROKER_UNIT } from '../../../provision/commands/host-layout.ts'
 import { PRINT_KEYS } from '../../../provision/commands/on-host.ts'
 import { ignoredKeys, keysIn, saferDefaults } from '../../../provision/steps/kept-settings.ts'
 import { deathsAmong } from '../../support/deaths.ts'
-import { LAST_RELEASE, unpackFormerRelease } from '../../support/former-release.ts'
+import { FORMER_RELEASE, unpackFormerRelease } from '../../support/former-release.ts'
 import { threeOfFour } from '../../support/growing-cluster.ts'
 import { provisioned, type ProvisioningTrial } from '../../support/provisioning-trial.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
@@ -76,7 +76,7 @@ test('the preview says what the earlier kit would refuse in cluster.yaml', async
     expect.stringMatching(/: npm run provision -- set num.partitions=$/),
   ])
   trial.fate.groupSettings.set('share.delivery.paused', 'true')
-  for (const machine of trial.machines) machine.putVersion('r1', LAST_RELEASE)
+  for (const machine of trial.machines) machine.putVersion('r1', FORMER_RELEASE)
   expect(await remarks({})).toEqual([expect.stringContaining('the workers of jobs get its jobs at once')])
 })
 
@@ -160,7 +160,7 @@ test('a replaced node gets the release and its units from another node, also if 
   await expect(whole.rollBack()).rejects.toThrow('no release to roll back to')
 }, 120_000)
 
-test.each([LAST_RELEASE, 'of today'])('the release %s says which settings it knows', (release) => {
+test.each([FORMER_RELEASE, 'of today'])('the release %s says which settings it knows', (release) => {
   const cwd = release === 'of today' ? path.join(import.meta.dirname, '../../..') : newPath(release)
   if (release !== 'of today') unpackFormerRelease(cwd)
   const known = keysIn({
