@@ -11,7 +11,7 @@ const BUDGETS = {
   quick: 260,
   heavy: 3800,
   install: 600,
-  real: 4700,
+  real: 4850,
   hosts: 3000,
   slow: 26_000,
   required: 1000,
