@@ -2,6 +2,7 @@
 import { cpSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
+import { GENERATIONS } from '../../broker/metadata/keys.ts'
 import { decodeSnapshot } from '../../broker/metadata/snapshot.ts'
 import { etcd } from '../setup/etcd.ts'
 import { startEtcd } from '../support/etcd.ts'
@@ -15,7 +16,7 @@ import { expectWhole, openSample, openSecureSample, releasesWith, settingsIn } f
 const TIMEOUT_MS = 300_000
 const newPath = tempFolder()
 
-/** Returns the quorum's keys in a sample. Expects that the sample's backup has all lasting ones. */
+/** Returns the quorum's keys in a sample. Expects that the sample's backup has all lasting ones, except the generations of disks. */
 function backedUpTree(folder: string): StoredKey[] {
   const tree = JSON.parse(readFileSync(path.join(folder, 'tree.json'), 'utf8')) as StoredKey[]
   const backups = readdirSync(path.join(folder, 'backups'))
@@ -23,7 +24,9 @@ function backedUpTree(folder: string): StoredKey[] {
     decodeSnapshot(readFileSync(path.join(folder, 'backups', name), 'utf8')),
   )
   expect(backup!.entries).toEqual(
-    tree.filter(({ isLeased }) => !isLeased).map(({ key, value }) => [key, value]),
+    tree
+      .filter(({ key, isLeased }) => !isLeased && !key.startsWith(GENERATIONS))
+      .map(({ key, value }) => [key, value]),
   )
   return tree
 }
