@@ -1,3 +1,4 @@
+import { Session } from 'node:inspector/promises'
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { countGarbage } from '../../../common/runtime/minor-gc.ts'
@@ -27,6 +28,15 @@ function watchCollections(): { readonly count: number; close(): void } {
     close: () => observer.disconnect(),
   }
 }
+
+// Other suites share this heap. If V8 is marking it, collections are left out on purpose, so a full collection ends that first.
+beforeEach(async () => {
+  const session = new Session()
+  session.connect()
+  await session.post('HeapProfiler.collectGarbage')
+  await twoTurns()
+  session.disconnect()
+})
 
 test('collects the young generation once per 2 MiB of garbage', async () => {
   const collections = watchCollections()
