@@ -34,8 +34,14 @@ try {
   symlinkSync(path.resolve(values.packages), path.join(checkout, 'node_modules'))
   symlinkSync(path.join(ROOT, '.test-tools'), path.join(checkout, '.test-tools'))
   const samples = path.join(checkout, 'samples')
-  // The samples must not depend on this machine's cores or its temporary folder. They are a workstation's: in CI, the kit makes no keys.
-  const env = { ...process.env, BROKERKIT_CORES: '2', BROKERKIT_UI: 'off', CI: 'false', TMPDIR: '/tmp' }
+  // The samples must not depend on this machine's cores or its temporary folder. Their keys are kept, in CI too.
+  const env = {
+    ...process.env,
+    BROKERKIT_CORES: '2',
+    BROKERKIT_UI: 'off',
+    BROKERKIT_JOB_KEEPS_KEYS: 'true',
+    TMPDIR: '/tmp',
+  }
   execFileSync(process.execPath, ['tests/promises/recorder.ts', samples], {
     cwd: checkout,
     env,
