@@ -1,25 +1,27 @@
 /** Limits the rate at which moving replicas are copied, and removes the limit. */
 import { RATES } from '../../common/throttles.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import type { SettingsToAlter } from '../on-host/admin-requests.ts'
 import { viewCluster } from '../cluster/cluster-view.ts'
 import type { Progress } from '../operator/progress.ts'
 import { NodeFailure } from '../operator/provision-error.ts'
 import { alterSettings } from '../cluster/broker-admin.ts'
 import { nodesOf, type PlannedHost } from '../steps/services.ts'
 import type { Move } from '../../common/replica-moves.ts'
-import { throttleChanges, ownRateRemovals } from './throttle.ts'
+import { keepTrying, type Trying } from './keep-trying.ts'
+import { inSteps, throttleChanges, ownRateRemovals } from './throttle.ts'
 
 const MIB = 2 ** 20
 
 /** Limits these moves, and no others, to `throttleMiB` MiB/s from and to each node. `nodes`: the ids of all nodes. */
-export function holdCopying(
+export async function holdCopying(
   hosts: readonly PlannedHost[],
   moves: readonly Move[],
   throttleMiB: number,
   nodes: readonly number[],
+  trying: Trying,
 ): Promise<void> {
-  return alter(hosts, (image) => throttleChanges(image, moves, throttleMiB * MIB, nodes))
+  const changes = throttleChanges(await imageOf(hosts, trying), moves, throttleMiB * MIB, nodes)
+  for (const step of inSteps(changes, moves)) await keepTrying(() => alterSettings(hosts, step), trying)
 }
 
 /** The move goes on, because a lost node must not wait for this. */
@@ -33,23 +35,16 @@ export function warnOfOwnRates(image: MetadataImage, progress: Pick<Progress, 'l
 }
 
 /** Removes the limit that this run or an earlier one has set, and puts the operator's throttles back. */
-export function letCopy(hosts: readonly PlannedHost[]): Promise<void> {
-  return alter(hosts, (image) => throttleChanges(image, [], undefined))
+export async function letCopy(hosts: readonly PlannedHost[], trying: Trying): Promise<void> {
+  const changes = throttleChanges(await imageOf(hosts, trying), [], undefined)
+  for (const step of inSteps(changes, [])) await keepTrying(() => alterSettings(hosts, step), trying)
 }
 
-async function alter(
-  hosts: readonly PlannedHost[],
-  changesFor: (image: MetadataImage) => SettingsToAlter | undefined,
-): Promise<void> {
-  const changes = changesFor(await imageOf(hosts))
-  if (changes !== undefined) await alterSettings(hosts, changes)
-}
-
-/** Throws ProvisionError if the quorum does not answer. */
-export async function imageOf(hosts: readonly PlannedHost[]): Promise<MetadataImage> {
-  const { image } = await viewCluster(hosts[0]!, nodesOf(hosts))
-  if (image !== undefined) return image
-  throw new NodeFailure(
-    'the quorum does not answer, so no more replicas are moved. Run the same command again',
-  )
+/** Throws NodeFailure if the quorum does not answer for a minute. */
+export function imageOf(hosts: readonly PlannedHost[], trying: Trying): Promise<MetadataImage> {
+  return keepTrying(async () => {
+    const { image } = await viewCluster(hosts[0]!, nodesOf(hosts))
+    if (image === undefined) throw new NodeFailure('the quorum does not answer')
+    return image
+  }, trying)
 }

@@ -16,6 +16,7 @@ import { newBrokers, type Move } from '../../common/replica-moves.ts'
 import { DiskRoom } from './disk-room.ts'
 import { gib } from '../../diagnosis/words.ts'
 import { holdCopying, imageOf, letCopy, warnOfOwnRates } from './hold-copying.ts'
+import { keepTrying } from './keep-trying.ts'
 
 export interface MovingOptions extends ChangingOptions {
   /** The limit for moving replicas, in MiB/s for each node. */
@@ -46,21 +47,22 @@ export async function moveReplicas(
   leaving: readonly Node[],
   movesOf: (image: MetadataImage) => readonly Move[],
   throttleMiB: number,
-  { progress, clock, assertLocked }: RollOptions,
+  roll: RollOptions,
 ): Promise<Moved> {
-  const first = await imageOf(hosts)
+  const { progress, clock, assertLocked } = roll
+  const first = await imageOf(hosts, roll)
   const planned = movesOf(first)
   // A new move replaces the one under way for its partition, which may lead to a lost node.
   const again = new Set(planned.map(nameOf))
   const begun = underWay(first).filter((move) => !again.has(nameOf(move)))
   const all = [...begun, ...planned]
   if (all.length === 0) {
-    await letCopy(hosts)
+    await letCopy(hosts, roll)
     return { replicas: 0, bytes: 0 }
   }
   warnOfOwnRates(first, progress)
   return progress.step('move', async (result) => {
-    const measure = (): Promise<DiskRoom> => diskRoomOf(hosts, leaving, first)
+    const measure = (): Promise<DiskRoom> => keepTrying(() => diskRoomOf(hosts, leaving, first), roll)
     const sizes = await measure()
     sizes.refuseTooLittle(planned)
     const nodes = [...hosts, ...leaving].map(({ inventory }) => inventory.id)
@@ -75,8 +77,8 @@ export async function moveReplicas(
     const settled: Move[] = []
     const carry = async (some: readonly Move[]): Promise<void> => {
       assertLocked()
-      await holdCopying(hosts, some, throttleMiB, nodes)
-      if (some !== begun) await reassign(hosts, byTopic(some))
+      await holdCopying(hosts, some, throttleMiB, nodes, roll)
+      if (some !== begun) await keepTrying(() => reassign(hosts, byTopic(some)), roll)
       const left = ({ image }: ClusterView): readonly string[] => {
         if (image === undefined) return ['the quorum does not answer']
         const moving = new Set(underWay(image).map(nameOf))
@@ -98,8 +100,8 @@ export async function moveReplicas(
       return [topic, Object.keys(partitions).map(Number)]
     })
     assertLocked()
-    await electPreferred(hosts[0]!, hosts, new Map(led))
-    await letCopy(hosts)
+    await keepTrying(() => electPreferred(hosts[0]!, hosts, new Map(led)), roll)
+    await letCopy(hosts, roll)
     result(progressText(all, all, sizes))
     return { replicas: all.flatMap(newBrokers).length, bytes: sizes.bytesOf(all) }
   })

@@ -38,6 +38,7 @@ import { peerUrlOf } from './join-settings.ts'
 import { refuseSecondMachine, withoutOtherEmptyNodes } from './other-nodes.ts'
 import { listMembers } from '../cluster/quorum-members.ts'
 import { holdCopying, letCopy, warnOfOwnRates } from './hold-copying.ts'
+import { keepTrying } from './keep-trying.ts'
 import { throttleChanges } from './throttle.ts'
 
 export interface ReplaceOptions extends ChangingOptions {
@@ -130,12 +131,12 @@ export async function takePlace(
     const { throttleMiB } = options
     if (throttleMiB !== undefined) {
       warnOfOwnRates(image, roll.progress)
-      await holdCopying(others, copiesFor(isThere, image), throttleMiB, ids)
+      await holdCopying(others, copiesFor(isThere, image), throttleMiB, ids, roll)
     }
     if (changes.length > 0 || !isRunning(await unitState(host, BROKER_UNIT))) await restart(host, BROKER_UNIT)
     await refill(host, hosts, isThere, roll)
     roll.assertLocked()
-    if (throttleMiB !== undefined) await letCopy(others)
+    if (throttleMiB !== undefined) await letCopy(others, roll)
   })
   return { node: id, changes, replicas: replicasOf(image, isThere).length }
 }
@@ -249,8 +250,9 @@ async function refill(
   host: PlannedHost,
   hosts: readonly PlannedHost[],
   isThere: IsThere,
-  { progress, clock }: RollOptions,
+  roll: RollOptions,
 ): Promise<void> {
+  const { progress, clock } = roll
   const { id } = host.inventory
   await progress.step('broker', async (result) => {
     const tell = tellNowAndThen(progress, clock)
@@ -262,7 +264,7 @@ async function refill(
       return [`node ${id} has ${state}`]
     }
     const { image } = await awaitServices(hosts, BROKER_UNIT, problems, clock, [host], REFILL_TIMEOUT_MS)
-    await electPreferred(host, hosts, preferredOf(image!, isThere))
+    await keepTrying(() => electPreferred(host, hosts, preferredOf(image!, isThere)), roll)
     result(standing(image!, isThere))
   })
 }

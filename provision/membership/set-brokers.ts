@@ -226,7 +226,7 @@ class BrokerChange {
     let look = first
     for (let round = 1; ; round++) {
       await this.#restart((await this.#makeWay(look)) ? await this.look() : look)
-      const image = await imageOf(this.#hosts)
+      const image = await imageOf(this.#hosts, this.#roll)
       const left = this.#going([...image.brokers.keys(), ...replicaCounts(image).keys()])
       if (left.length === 0) {
         await this.#spread(image)
@@ -264,7 +264,7 @@ class BrokerChange {
   }
 
   async #spread(image: MetadataImage): Promise<void> {
-    if (this.#moves(image).length + underWay(image).length === 0) return letCopy(this.#hosts)
+    if (this.#moves(image).length + underWay(image).length === 0) return letCopy(this.#hosts, this.#roll)
     await refuseUnreachable(this.#hosts, this.#request.processes)
     await this.#move((now) => this.#moves(now))
   }

@@ -54,6 +54,22 @@ export function rebalanceThrottle(
   return changesFor(image, moves, [sending, receiving, receiving])
 }
 
+/**
+ * Splits the changes that throttle `moves` into requests, because brokers may carry out only a part of one. In this order, the
+ * note has a topic before its lists change, and until they are put back.
+ */
+export function inSteps(changes: SettingsToAlter | undefined, moves: readonly Move[]): SettingsToAlter[] {
+  if (changes === undefined) return []
+  const moving = new Set(moves.map(({ topic }) => topic))
+  const lists = (isMoving: boolean): SettingsToAlter => {
+    const topics = Object.entries(changes.topics).filter(([name]) => moving.has(name) === isMoving)
+    return { brokers: {}, topics: Object.fromEntries(topics) }
+  }
+  return [lists(false), { brokers: changes.brokers, topics: {} }, lists(true)].filter(
+    ({ brokers, topics }) => Object.keys({ ...brokers, ...topics }).length > 0,
+  )
+}
+
 /** Only `rebalance` limits moves between disks. */
 export function isRebalanceThrottle(image: Throttled): boolean {
   return noteOf(image)?.rates[DISK_RATE] !== undefined

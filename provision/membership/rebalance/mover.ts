@@ -15,7 +15,13 @@ import { tellNowAndThen } from '../../operator/progress.ts'
 import { NodeFailure, ProvisionError } from '../../operator/provision-error.ts'
 import type { Move } from '../../../common/replica-moves.ts'
 import { byTopic, MOVE_TIMEOUT_MS, ROOM_TIMEOUT_MS } from '../move-replicas.ts'
-import { isRebalanceMove, isRebalanceThrottle, rebalanceThrottle, throttleChanges } from '../throttle.ts'
+import {
+  inSteps,
+  isRebalanceMove,
+  isRebalanceThrottle,
+  rebalanceThrottle,
+  throttleChanges,
+} from '../throttle.ts'
 import { arrivals, copiedBytes, nameOf, sumOf, Sums, type Disk, type Replica, type Shift } from './layout.ts'
 import type { Balance } from './planner.ts'
 import {
@@ -172,7 +178,7 @@ export class Mover {
     const rates = ratesOf(reassignments, receivers, this.#bytesPerSecond, nodes)
     const changes = rebalanceThrottle(this.#now.image, reassignments, rates)
     this.#beforeChange()
-    if (changes !== undefined) await this.#brokers.alterSettings(changes)
+    for (const step of inSteps(changes, reassignments)) await this.#brokers.alterSettings(step)
   }
 
   /** Tells the brokers on which disk these new replicas belong. Returns false if there is nothing to tell. */
@@ -295,9 +301,9 @@ export class Mover {
     if (!isRebalanceThrottle(image)) return
     const spared = reassignments.map(({ topic }) => topic)
     const topics = new Map([...image.topics].filter(([name]) => !spared.includes(name)))
-    const changes = throttleChanges({ ...image, topics }, [], undefined)!
+    const changes = throttleChanges({ ...image, topics }, [], undefined)
     this.#options.assertLocked()
-    await this.#brokers.alterSettings(changes)
+    for (const step of inSteps(changes, [])) await this.#brokers.alterSettings(step)
   }
 
   /** Removes the throttle unless replicas still move with it. Returns the error for the operator. */
