@@ -13,7 +13,7 @@ const BUDGETS = {
   install: 600,
   real: 4850,
   hosts: 3000,
-  slow: 26_000,
+  slow: 29_000,
   required: 1000,
 }
 /** The most that one suite of the lane `quick` may cost. */
