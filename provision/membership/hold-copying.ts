@@ -13,15 +13,14 @@ import { inSteps, throttleChanges, ownRateRemovals } from './throttle.ts'
 const MIB = 2 ** 20
 
 /** Limits these moves, and no others, to `throttleMiB` MiB/s from and to each node. `nodes`: the ids of all nodes. */
-export async function holdCopying(
+export function holdCopying(
   hosts: readonly PlannedHost[],
   moves: readonly Move[],
   throttleMiB: number,
   nodes: readonly number[],
   trying: Trying,
 ): Promise<void> {
-  const changes = throttleChanges(await imageOf(hosts, trying), moves, throttleMiB * MIB, nodes)
-  for (const step of inSteps(changes, moves)) await keepTrying(() => alterSettings(hosts, step), trying)
+  return alter(hosts, moves, throttleMiB * MIB, nodes, trying)
 }
 
 /** The move goes on, because a lost node must not wait for this. */
@@ -35,9 +34,19 @@ export function warnOfOwnRates(image: MetadataImage, progress: Pick<Progress, 'l
 }
 
 /** Removes the limit that this run or an earlier one has set, and puts the operator's throttles back. */
-export async function letCopy(hosts: readonly PlannedHost[], trying: Trying): Promise<void> {
-  const changes = throttleChanges(await imageOf(hosts, trying), [], undefined)
-  for (const step of inSteps(changes, [])) await keepTrying(() => alterSettings(hosts, step), trying)
+export function letCopy(hosts: readonly PlannedHost[], trying: Trying): Promise<void> {
+  return alter(hosts, [], undefined, [], trying)
+}
+
+async function alter(
+  hosts: readonly PlannedHost[],
+  moves: readonly Move[],
+  bytesPerSecond: number | undefined,
+  nodes: readonly number[],
+  trying: Trying,
+): Promise<void> {
+  const changes = throttleChanges(await imageOf(hosts, trying), moves, bytesPerSecond, nodes)
+  for (const step of inSteps(changes, moves)) await keepTrying(() => alterSettings(hosts, step), trying)
 }
 
 /** Throws NodeFailure if the quorum does not answer for a minute. */
