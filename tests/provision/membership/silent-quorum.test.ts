@@ -72,6 +72,56 @@ test('replace-node goes on after requests have timed out', async () => {
   expect(verbs).toEqual(new Set(['alter', 'elect-preferred']))
 })
 
+/** From the first request with this verb, the next `looks` looks at the quorum find no metadata. */
+function loseMetadata(trial: GrowingTrial, from: string, quorum: { looks: number }): void {
+  let isSilent = false
+  intercept(trial, (verb, input, send) => {
+    isSilent ||= verb === from
+    return send(input)
+  })
+  for (const machine of trial.machines) {
+    const attempt = machine.attempt.bind(machine)
+    machine.attempt = async (command, options) => {
+      const output = await attempt(command, options)
+      if (!isSilent || !output.stdout.includes('"tree":') || quorum.looks-- <= 0) return output
+      return { ...output, stdout: JSON.stringify({ ...JSON.parse(output.stdout), tree: undefined }) }
+    }
+  }
+}
+
+test('add-node goes on after the metadata could not be read for some seconds', async () => {
+  const [trial, quorum] = [await start(), { looks: 5 }]
+  loseMetadata(trial, 'disk-use', quorum)
+  await trial.add()
+  expect([quorum.looks < 0, replicasOn(trial, 4), throttleOf(trial)]).toEqual([true, 30, OWN])
+})
+
+test('if the metadata cannot be read for a minute, the advice completes remove-node', async () => {
+  const [trial, quorum] = [await start(), { looks: Infinity }]
+  await trial.add()
+  loseMetadata(trial, 'disk-use', quorum)
+  await expect(trial.remove()).rejects.toThrow(
+    'the quorum does not answer\nTo continue, run the same command again.',
+  )
+  quorum.looks = 0
+  await trial.remove()
+  expect([replicasOn(trial, 4), throttleOf(trial)]).toEqual([0, OWN])
+})
+
+test.each(['alter', 'elect-preferred'])(
+  'if %s times out for a minute, the advice completes replace-node',
+  async (failing) => {
+    const trial = await start()
+    trial.lose(1)
+    let isSilent = true
+    intercept(trial, async (verb, input, send) => (isSilent && verb === failing ? TIMED_OUT : send(input)))
+    const replace = () => trial.replace(1, [1, 2, 3], { throttleMiB: 10 })
+    await expect(replace()).rejects.toThrow('REQUEST_TIMED_OUT\nTo continue, run the same command again.')
+    isSilent = false
+    expect([(await replace()).replicas, throttleOf(trial)]).toEqual([40, OWN])
+  },
+)
+
 test("if the quorum fails in the midst of any change of settings, the advice puts the operator's throttle back", async () => {
   /** Brokers change the settings of one resource after another. The quorum takes `writes` of them. */
   const failAfter = (trial: GrowingTrial, quorum: { writes: number }): void =>
